@@ -417,8 +417,9 @@ describe("disconnects", () => {
     const { one, held } = await blocked();
     using _ = one;
     expect(held.request.hasEnded).toBe(false);
+    const ended = new Promise<void>((resolve) => (held.request.onEnded = resolve));
     one.socket.end();
-    await aborted(held.signal);
+    await Promise.all([ended, aborted(held.signal)]);
     expect(held.request.hasEnded).toBe(true);
     expect(bodyOf(await one.closed())).toBe("aborted");
   });

@@ -30,6 +30,7 @@ interface Peer {
 export class RemoteConnection {
   readonly peer: Peer;
   hasEnded = false;
+  onEnded: (() => void) | undefined;
   readonly #deps: RemoteDeps;
   readonly #heads = new RequestHeadParser();
   #abort: AbortController | undefined;
@@ -66,6 +67,7 @@ export class RemoteConnection {
       case "request": {
         const [, , text, isWanted, body] = message;
         const repeat = isWanted ? { isWanted } : undefined;
+        this.onEnded = undefined;
         return this.#handle(new RemoteRequest(this, this.#heads.parse(text), { repeat, body }));
       }
 
@@ -87,7 +89,7 @@ export class RemoteConnection {
 
       case "ended":
         this.hasEnded = true;
-        return;
+        return this.onEnded?.();
       case "aborted":
         return this.#gone();
       case "closed":
@@ -237,6 +239,14 @@ class RemoteRequest extends HeadRequest implements HttpRequest {
 
   get hasEnded(): boolean {
     return this.#connection.hasEnded;
+  }
+
+  get onEnded(): (() => void) | undefined {
+    return this.#connection.onEnded;
+  }
+
+  set onEnded(listener: (() => void) | undefined) {
+    this.#connection.onEnded = listener;
   }
 
   onSent(sent: () => void): boolean {
