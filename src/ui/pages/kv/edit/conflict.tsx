@@ -6,7 +6,9 @@ import { ValueComparison } from "./comparison.tsx";
 import type { Editing } from "./editing.ts";
 import { text } from "./text.ts";
 import { useConflictText } from "./use-conflict-text.ts";
-import { LastChange } from "../last-change.tsx";
+import { lazy } from "../../../parts/lazy.ts";
+
+const LastChange = lazy(async () => (await import("../last-change.tsx")).LastChange);
 
 const empty = new Uint8Array();
 
