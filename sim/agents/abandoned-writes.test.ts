@@ -120,14 +120,15 @@ const outages = {
   "a leader without followers": ({ servers, leader }) => servers.filter((one) => one !== leader),
 } satisfies Record<string, (cluster: SimCluster) => readonly SimHost[]>;
 
-test.each<[keyof typeof outages, "client agent" | "server"]>([
-  ["a restarted single server", "client agent"],
-  ["a killed leader", "client agent"],
-  ["a killed leader", "server"],
-  ["a lost quorum", "client agent"],
-  ["a lost quorum", "server"],
-  ["a leader without followers", "server"],
-])("after %s, no write that was abandoned at a %s undoes its correction", (outage, place) => {
+test.each<[keyof typeof outages, "client agent" | "server", number]>([
+  ["a restarted single server", "client agent", 300],
+  ["a restarted single server", "client agent", 5],
+  ["a killed leader", "client agent", 300],
+  ["a killed leader", "server", 300],
+  ["a lost quorum", "client agent", 300],
+  ["a lost quorum", "server", 300],
+  ["a leader without followers", "server", 300],
+])("after %s, no write abandoned at a %s after %i ms undoes its correction", (outage, place, patienceMs) => {
   const cluster = new SimCluster({
     plan: { serverCount: outage.includes("single") ? 1 : 3, raftMultiplier: 5 },
     config: { performance: { rpc_hold_timeout: "30s" } },
@@ -151,8 +152,8 @@ test.each<[keyof typeof outages, "client agent" | "server"]>([
 
   for (const server of down) server.crash(false);
   cluster.pass(50);
-  const abandoned: Promise<Reply>[] = runs.map(([, one]) => send(one.abandoned, cluster.timeout(300)));
-  cluster.pass(400);
+  const abandoned: Promise<Reply>[] = runs.map(([, one]) => send(one.abandoned, cluster.timeout(patienceMs)));
+  cluster.pass(patienceMs + 5);
 
   const corrections = runs.map(([, one]) => insist(one.correction));
   cluster.pass(400);
