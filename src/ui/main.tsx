@@ -8,7 +8,7 @@ import { TokenStore } from "./data/token.ts";
 import "./frame/common-modules.ts";
 import { readPageConfig } from "./frame/page-config.ts";
 import { Frame } from "./frame/frame.tsx";
-import { closeMenus, watchMenus } from "./frame/menus.ts";
+import { closeMenus } from "./frame/menus.ts";
 import { pageEntries } from "./frame/pages.ts";
 import { openShortcuts } from "./frame/shortcuts.ts";
 import { text } from "./frame/text.ts";
@@ -56,7 +56,6 @@ function createUi(): Ui {
 }
 
 openShortcuts(document);
-watchMenus(document);
 const ui = createUi();
 ui.router.address.subscribe(() => closeMenus(document));
 ui.router.entry.subscribe(() => ui.dialogs.close());

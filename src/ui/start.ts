@@ -2,6 +2,18 @@
 import { applyTheme, chosenLanguage, savedTheme } from "./frame/preferences.ts";
 import { languageTags } from "./text/language.ts";
 
+// A browser that blocks site data throws on any access. Preferences are then dropped, and the tab's storage acts as full.
+for (const name of ["localStorage", "sessionStorage"] as const) {
+  try {
+    window[name].getItem("");
+  } catch (error) {
+    const setItem = (): void => {
+      if (name === "sessionStorage") throw error;
+    };
+    Object.defineProperty(window, name, { value: { getItem: () => null, removeItem: () => null, setItem } });
+  }
+}
+
 const language = chosenLanguage();
 document.documentElement.lang = languageTags[language];
 applyTheme(savedTheme());

@@ -46,7 +46,12 @@ export function browserEnvironment(page: Window): Environment {
     },
     joinHub: (receive) => {
       if (workerUrl === undefined || typeof SharedWorker === "undefined") return joinOwnHub(receive);
-      return joinSharedHub(policy?.createScriptURL(workerUrl) ?? workerUrl, receive);
+      try {
+        return joinSharedHub(policy?.createScriptURL(workerUrl) ?? workerUrl, receive);
+      } catch {
+        // A browser that blocks site data may refuse shared workers too.
+        return joinOwnHub(receive);
+      }
     },
     failed: reportError,
   };

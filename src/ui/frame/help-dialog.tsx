@@ -2,7 +2,7 @@
 import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { useText } from "../parts/ui.ts";
-import { singleKeysEnabled, setSingleKeysEnabled, shortcutsOf } from "./shortcuts.ts";
+import { singleKeysEnabled, singleKeysOffKey } from "./shortcuts.ts";
 import { overlayText } from "./overlay-text.ts";
 import { text } from "./text.ts";
 import { usePageStyle } from "../parts/page-style.ts";
@@ -51,4 +51,23 @@ export function HelpDialog({ onClose }: { readonly onClose: () => void }): JSX.E
       </div>
     </dialog>
   );
+}
+
+interface Shortcut {
+  readonly keys: string;
+  readonly label: string;
+}
+
+/** Toggles single-key shortcuts, which interfere with speech input and accidental key presses. */
+function setSingleKeysEnabled(isOn: boolean): void {
+  if (isOn) localStorage.removeItem(singleKeysOffKey);
+  else localStorage.setItem(singleKeysOffKey, "1");
+}
+
+/** Collects the shortcuts declared on the page. */
+function shortcutsOf(page: Document): readonly Shortcut[] {
+  return [...page.querySelectorAll<HTMLElement>("[data-keys]")].map((element) => ({
+    keys: element.dataset["keys"] ?? "",
+    label: element.getAttribute("aria-label") ?? element.textContent.trim(),
+  }));
 }

@@ -43,7 +43,9 @@ export function LoginForm(): JSX.Element {
   const logInBy = ({ Name: method, namespace }: OfferedMethod): void => {
     const login = { method, namespace, datacenter, isPersistent, from: location.href };
     const backTo = router.href({ page: "loginEnd" });
-    startOidcLogin(login, backTo).catch((error: unknown) => setFault(problemText(error)));
+    startOidcLogin(login, backTo).catch((error: unknown) =>
+      setFault(error instanceof DOMException ? words.noStorage : problemText(error)),
+    );
   };
 
   const submit = (event: Event): void => {

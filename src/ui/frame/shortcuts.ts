@@ -3,33 +3,14 @@
  * it. The help dialog lists the shortcuts found in the DOM.
  */
 
-export interface Shortcut {
-  readonly keys: string;
-  readonly label: string;
-}
-
 const followMs = 1_200;
 /** Time that a shortcut waits for its disabled target to become enabled. */
 const timeoutMs = 1_000;
-const offKey = "proconsul-letters-off";
+export const singleKeysOffKey = "proconsul-letters-off";
 
 /** Reports if single-key shortcuts are enabled. Ctrl shortcuts always are. */
 export function singleKeysEnabled(): boolean {
-  return localStorage.getItem(offKey) === null;
-}
-
-/** Toggles single-key shortcuts, which interfere with speech input and accidental key presses. */
-export function setSingleKeysEnabled(isOn: boolean): void {
-  if (isOn) localStorage.removeItem(offKey);
-  else localStorage.setItem(offKey, "1");
-}
-
-/** Collects the shortcuts declared on the page. */
-export function shortcutsOf(page: Document): readonly Shortcut[] {
-  return [...page.querySelectorAll<HTMLElement>("[data-keys]")].map((element) => ({
-    keys: element.dataset["keys"] ?? "",
-    label: element.getAttribute("aria-label") ?? element.textContent.trim(),
-  }));
+  return localStorage.getItem(singleKeysOffKey) === null;
 }
 
 /** Installs the keydown listener on `page`. */

@@ -40,8 +40,9 @@ export function reloadWhenServed(): void {
   if (Date.now() - Number(sessionStorage.getItem(reloadedKey) ?? 0) < reloadEveryMs) return retry();
   const reload = ({ ok }: Response): void => {
     if (!ok) return retry();
-    sessionStorage.setItem(reloadedKey, String(Date.now()));
+    // Reloads first, since the storage may be full or blocked.
     location.reload();
+    sessionStorage.setItem(reloadedKey, String(Date.now()));
   };
-  fetch(location.href, { cache: "no-store" }).then(reload, retry);
+  fetch(location.href, { cache: "no-store" }).then(reload).catch(retry);
 }

@@ -1,6 +1,6 @@
 /** Entry of the page that `sites ui` serves. It is a bundle of its own, which no agent serves. */
 import { render } from "preact";
-import { watchMenus } from "../frame/menus.ts";
+import { watchMenus } from "../frame/watch-menus.ts";
 import { applyTheme, savedTheme } from "../frame/preferences.ts";
 import { openShortcuts } from "../frame/shortcuts.ts";
 import { languageTags } from "../text/language.ts";

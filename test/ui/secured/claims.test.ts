@@ -75,6 +75,32 @@ describeInBrowser("claims about access", () => {
     expect(await page.getByText("Not used by").count()).toBe(0);
   });
 
+  test("a policy is not called unused while a check of that claim fails", async () => {
+    const { ID } = await root.json("PUT acl/policy", { Name: "cl-unchecked" });
+    const page = await open(`dc1/acls/policies/${ID}`);
+    await shows(page, "Not used by");
+    await page.route(/acl\/authorize|catalog\/datacenters/u, (route) => route.fulfill({ status: 500 }));
+    await page.reload();
+    await shows(page, "namespaces that your token cannot read");
+    await shows(page, "Local tokens of other datacenters");
+    expect(await page.getByText("Not used by").count()).toBe(0);
+  });
+
+  test("a policy of many roles lists them all, and reads the tokens of only ten", async () => {
+    const { ID } = await root.json("PUT acl/policy", { Name: "cl-common" });
+    for (let at = 0; at < 12; at++)
+      await root.json("PUT acl/role", { Name: `cl-many-${at}`, Policies: [{ ID }] });
+    const page = await open(`dc1/acls/policies/${ID}`);
+    const asked = new Set<string>();
+    page.on("request", (request) => {
+      const role = new URL(request.url()).searchParams.get("role");
+      if (role !== null) asked.add(role);
+    });
+    await page.reload();
+    await shows(page, "tokens of some of these roles are not listed");
+    expect([await page.getByRole("link", { name: /^cl-many/u }).count(), asked.size]).toEqual([12, 10]);
+  });
+
   test("a token's page tells where its policies apply, links inherited ones, and drops an old verdict", async () => {
     await root.json("PUT acl/policy", { Name: "cl-inherited" });
     await root.json("PUT namespace", {
@@ -151,6 +177,42 @@ describeInBrowser("claims about services", () => {
     await page.getByText("they all pass").waitFor({ state: "detached" });
     await click(page, "Delete…");
     await shows(page, "may allow traffic which this intention denies");
+  });
+
+  test("deleting a destination's last intention names the settings that end with it", async () => {
+    const JSONWebKeySet = { Remote: { URI: "https://issuer.example/keys" } };
+    await root.json("PUT config", { Kind: "jwt-provider", Name: "cl-issuer", JSONWebKeySet });
+    await root.json("PUT config", { Kind: "service-defaults", Name: "cl-last", Protocol: "http" });
+    const JWT = { Providers: [{ Name: "cl-issuer" }] };
+    const entry = { Kind: "service-intentions", Name: "cl-last", Meta: { owner: "shop" }, JWT };
+    const Sources = ["web", "cron"].map((Name) => ({ Name, Action: "allow" }));
+    await root.json("PUT config", { ...entry, Sources: Sources.slice(0, 1) });
+    const page = await open("dc1/intentions/:default:web::default:cl-last");
+    await click(page, "Delete…");
+    await shows(page, "with these settings: JWT, Meta. Requests will then no longer need that JWT.");
+    await root.json("PUT config", { ...entry, Sources });
+    await page.getByText("the last intention").waitFor({ state: "detached" });
+  });
+
+  test("an anonymous caller, who cannot learn of hidden instances, is not told of an outage", async () => {
+    const Proxy = { DestinationServiceName: "cl-anon" };
+    const sidecar = { Service: "cl-anon-sidecar-proxy", Kind: "connect-proxy", Port: 1, Proxy };
+    await register("cl-open", { Service: "cl-anon" }, "passing");
+    await register("cl-open", sidecar, "critical");
+    await register("cl-closed", sidecar, "passing");
+    const rules = 'service_prefix "cl-anon" { policy = "read" } node "cl-open" { policy = "read" }';
+    const headers = { "X-Consul-Token": await tokenWith("cl-anon", rules) };
+
+    // Stands in for a policy of the anonymous token, which agents would cache beyond this test.
+    const page = await open("dc1/services/cl-anon/instances", "");
+    await page.route("**/v1/**", (route) => route.continue({ headers }));
+    const endpoints = await fetch(new URL("/v1/health/connect/cl-anon", ui), { headers });
+    const body = await endpoints.text();
+    await page.route("**/v1/health/connect/*", (route) =>
+      route.fulfill({ body, headers: { "X-Consul-Index": "1" } }),
+    );
+    await page.reload();
+    await shows(page, "sends no traffic to an instance whose sidecar is failing");
   });
 
   test("the entry editor warns of an unknown protocol, and asks before an example replaces text", async () => {

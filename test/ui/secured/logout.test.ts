@@ -78,12 +78,13 @@ describeInBrowser("a logout", () => {
     for (const page of [first, second]) await typeDraft(page, "unsaved");
     await until("the draft is stored", async () => (await storageOf(second)).includes("unsaved"));
 
+    await first.evaluate(`localStorage["proconsul-syntax payroll/"] = "json"`);
     await logOut(first);
 
     await loggedOut(second);
     for (const page of [first, second]) {
       await page.getByText("You are not logged in.").waitFor();
-      expect(await storageOf(page)).not.toMatch(/draft|token/u);
+      expect(await storageOf(page)).not.toMatch(/draft|token|payroll/u);
     }
     await separate.reload();
     await separate.getByText("confidential").waitFor();

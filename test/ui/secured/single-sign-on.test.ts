@@ -5,6 +5,7 @@ import { ApiCaller } from "../../support/api-caller.ts";
 import {
   accessibilityViolations,
   describeInBrowser,
+  followLink,
   logIn,
   logOut,
   openPage,
@@ -82,6 +83,28 @@ describeInBrowser("single sign-on", () => {
     await servicesShown(page);
     expect(page.url()).toBe(start);
     expect(await page.getByText("Login failed").count()).toBe(0);
+  });
+
+  test("says that it needs storage, while a token works without", async () => {
+    const { page, problems } = await openPage(`${ui}/dc1/services`);
+    await page.addInitScript(`for (const name of ["localStorage", "sessionStorage", "SharedWorker"]) {
+      const refuse = function () { throw new DOMException("Access is denied", "SecurityError"); };
+      Object.defineProperty(window, name, name === "SharedWorker" ? { value: refuse } : { get: refuse, configurable: true });
+    }`);
+    await root.json("PUT kv/unstored", "old");
+    await page.reload();
+    await choose(page, "staff");
+    await failure(page, "needs the browser's storage");
+
+    await logIn(page, managementToken);
+    await followLink(page, `${ui}/dc1/kv/unstored/edit`);
+    await page.getByRole("button", { name: "Edit", exact: true }).click();
+    await page.locator(".cm-content").fill("new");
+    for (const name of ["Save", "Save changes"])
+      await page.getByRole("button", { name, exact: true }).click();
+    await page.getByText("Saved at").waitFor();
+    await logOut(page);
+    expect(problems).toEqual([]);
   });
 
   test("a callback without a started login says so", async () => {

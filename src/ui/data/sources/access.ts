@@ -96,6 +96,9 @@ export interface LinkUsers {
   readonly tokens: readonly { readonly token: AclToken; readonly role: string }[];
 }
 
+/** Each role costs one request in every poll, so only the tokens of the first ones are listed. */
+export const rolesFollowedMax = 10;
+
 export function usersOf(link: UserLink): Source<LinkUsers> {
   return polled<LinkUsers>(`users of ${JSON.stringify(link)}`, async (agent, options) => {
     const holders = "policy" in link ? await aclRolesWith(agent, link.policy, options) : [];
@@ -104,7 +107,7 @@ export function usersOf(link: UserLink): Source<LinkUsers> {
 
     const lists = await Promise.all([
       list(link, ""),
-      ...holders.map(({ ID, Name }) => list({ role: ID }, Name)),
+      ...holders.slice(0, rolesFollowedMax).map(({ ID, Name }) => list({ role: ID }, Name)),
     ]);
     const byAccessor = Map.groupBy(lists.flat(), ({ token }) => token.AccessorID);
     return { roles: holders, tokens: [...byAccessor.values()].flatMap(([first]) => first ?? []) };

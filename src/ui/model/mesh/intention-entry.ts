@@ -65,3 +65,9 @@ export function withoutSource(entry: Entry, key: IntentionKey): Entry {
   const Sources = sourcesOf(entry).filter((source) => !isSourceOf(key, source));
   return Sources.length === 0 ? undefined : { ...entry, Sources };
 }
+
+/** Names the entry's own settings that end with the intention, since an entry cannot be without sources. */
+export function settingsLostWith(entry: Entry, key: IntentionKey): readonly string[] {
+  if (withoutSource(entry, key) !== undefined) return [];
+  return ["JWT", "Meta"].filter((name) => Object.keys(entry?.[name] ?? {}).length > 0);
+}

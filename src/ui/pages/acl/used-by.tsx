@@ -4,24 +4,35 @@ import { useEffect } from "preact/hooks";
 import { defaultNamespace, foldNamespace } from "../../../domain/namespaces.ts";
 import { useText, useUi } from "../../parts/ui.ts";
 import { text } from "./editor-text.ts";
-import { datacenterNames, usersOf, type LinkUsers, type UserLink } from "../../data/sources/access.ts";
+import {
+  datacenterNames,
+  rolesFollowedMax,
+  usersOf,
+  type LinkUsers,
+  type UserLink,
+} from "../../data/sources/access.ts";
 import { namespaces } from "../../data/sources/namespaces.ts";
+import { permissionsTo } from "../../data/sources/permissions.ts";
+import type { Live } from "../../data/live.ts";
 import { useLive } from "../../parts/hooks/use-live.ts";
-import { useDisabledReason } from "../../parts/rows/use-disabled-reason.ts";
 
 interface Users extends LinkUsers {
   readonly isLoaded: boolean;
   /** Namespaces that have it as a default, also through a role. */
   readonly defaultIn: readonly string[];
   /** Kinds of users that the lists may lack. */
-  readonly gaps: readonly ("hiddenNamespaces" | "otherDatacenters")[];
+  readonly gaps: readonly ("hiddenNamespaces" | "otherDatacenters" | "otherRoles")[];
 }
+
+const isAnswered = ({ value, freshness }: Live<unknown>): boolean =>
+  (value.value ?? freshness.value.problem) !== undefined;
 
 function useUsers(link: UserLink): Users {
   const found = useLive(usersOf(link)).value.value;
-  const datacenters = useLive(datacenterNames).value.value;
+  const datacenters = useLive(datacenterNames);
   const live = useLive(namespaces({ withUsage: false }));
-  const seesAll = useDisabledReason({ Resource: "operator", Access: "read" }) === undefined;
+  const granted = useLive(permissionsTo([{ Resource: "operator", Access: "read" }]));
+  const seesAll = granted.value.value?.[0] === true;
   const canBeDefault = foldNamespace(useUi().router.namespace) === "";
 
   const { roles = [], tokens = [] } = found ?? {};
@@ -34,13 +45,14 @@ function useUsers(link: UserLink): Users {
   const { problem } = live.freshness.value;
   const isListed = problem === undefined ? seesAll : ["missing", "absent"].includes(problem.kind);
   return {
-    isLoaded: found !== undefined && (live.value.value ?? problem) !== undefined,
+    isLoaded: found !== undefined && [live, granted, datacenters].every(isAnswered),
     roles,
     tokens,
     defaultIn,
     gaps: [
       ...(canBeDefault && !isListed ? (["hiddenNamespaces"] as const) : []),
-      ...((datacenters?.length ?? 0) > 1 ? (["otherDatacenters"] as const) : []),
+      ...(datacenters.value.value?.length === 1 ? [] : (["otherDatacenters"] as const)),
+      ...(roles.length > rolesFollowedMax ? (["otherRoles"] as const) : []),
     ],
   };
 }

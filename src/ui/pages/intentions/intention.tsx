@@ -17,6 +17,7 @@ import {
   type IntentionOutcome,
 } from "../../model/mesh/intentions.ts";
 import { CopyCommands } from "../../parts/copy.tsx";
+import { lazy } from "../../parts/lazy.ts";
 import { useMeshStyle } from "../../parts/mesh-style.ts";
 import { PageTitle } from "../../parts/page-title.tsx";
 import { ActionBadge } from "../../parts/action-badge.tsx";
@@ -43,6 +44,8 @@ import {
 import { PermissionFields } from "./permission-fields.tsx";
 import { ServiceNames, serviceNamesId } from "./service-names.tsx";
 import { text } from "./text.ts";
+
+const EntryLoss = lazy(async () => (await import("./entry-loss.tsx")).EntryLoss);
 
 export function IntentionPage({ ends }: { readonly ends: Endpoints | undefined }): JSX.Element {
   useMeshStyle();
@@ -122,6 +125,7 @@ function KnownIntention({ ends }: { readonly ends: Endpoints }): JSX.Element {
               <ManagedWarning meta={row.Meta} />
               <p>{words.deleteWhy}</p>
               {actionOf(row) === "allow" ? null : <p class="page-alert">{words.deleteWidens}</p>}
+              <EntryLoss intentionKey={row.key} />
             </DeleteButton>
           </>
         )

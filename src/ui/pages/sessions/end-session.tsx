@@ -1,12 +1,13 @@
 import type { JSX } from "preact";
 import type { Session } from "../../../client/sessions/session-list.ts";
 import { usePlan } from "../../parts/hooks/use-plan.ts";
-import { useText, useUi } from "../../parts/ui.ts";
+import { useText } from "../../parts/ui.ts";
 import { abbreviate } from "../../text/abbreviate.ts";
 import { messages, plural } from "../../text/language.ts";
 import { sessionEnd } from "../../writers/sessions.ts";
 import { WriteDialog } from "../../writes/write-dialog.tsx";
 import { readSessionLocks, type SessionLocks } from "./session-locks.ts";
+import { useMayBeFiltered } from "../../parts/hooks/use-may-be-filtered.ts";
 
 const text = messages({
   en: {
@@ -45,7 +46,7 @@ const text = messages({
 
 export function EndSession({ session }: { readonly session: Session }): JSX.Element {
   const words = useText(text);
-  const locks = usePlan((agent) => readSessionLocks(agent, session.ID));
+  const locks = usePlan((agent, signal) => readSessionLocks(agent, session.ID, signal));
 
   return (
     <WriteDialog
@@ -79,9 +80,8 @@ function Extent({
   readonly deletes: boolean;
 }): JSX.Element {
   const words = useText(text);
-  const { access, config } = useUi();
   const { alone, shared, awaited } = locks;
-  const isComplete = locks.isComplete && !(config.aclsEnabled && access.token.value === "");
+  const isComplete = !useMayBeFiltered(!locks.isComplete);
   const holdsSome = alone.length + shared.length > 0;
 
   const list = (title: (count: number) => string, keys: readonly string[]): JSX.Element | null =>

@@ -13,7 +13,11 @@ export interface SessionLocks {
 }
 
 /** Reads all pages, since the API filters by session only for one key. Rejects like a request. */
-export async function readSessionLocks(agent: AgentApi, id: string): Promise<SessionLocks> {
+export async function readSessionLocks(
+  agent: AgentApi,
+  id: string,
+  signal: AbortSignal,
+): Promise<SessionLocks> {
   const locks = { alone: [] as string[], shared: [] as string[], awaited: [] as string[], isComplete: true };
   const isOwn = ({ Session }: { readonly Session: string }): boolean =>
     Session.toLowerCase() === id.toLowerCase();
@@ -21,7 +25,7 @@ export async function readSessionLocks(agent: AgentApi, id: string): Promise<Ses
   try {
     let after: string | undefined;
     do {
-      const { found, isFiltered } = await readLocks(agent, "", { recurse: true, after });
+      const { found, isFiltered } = await readLocks(agent, "", { recurse: true, after, signal });
       if (isFiltered === true) locks.isComplete = false;
       for (const { Key, Holders, Waiters } of found) {
         if (Holders.some(isOwn)) locks[Holders.length > 1 ? "shared" : "alone"].push(Key);

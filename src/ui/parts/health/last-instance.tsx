@@ -6,6 +6,7 @@ import { toInstanceRow, type InstanceRow } from "../../model/health/instances.ts
 import { useLive } from "../hooks/use-live.ts";
 import { useText } from "../ui.ts";
 import { messages } from "../../text/language.ts";
+import { useMayBeFiltered } from "../hooks/use-may-be-filtered.ts";
 
 const text = messages({
   en: {
@@ -57,10 +58,11 @@ function Warning({
   readonly isFiltered: boolean;
 }): JSX.Element {
   const { partial } = useText(text);
+  const isPartial = useMayBeFiltered(isFiltered);
   return (
     <p class="page-alert is-critical">
       {claim}
-      {isFiltered ? (
+      {isPartial ? (
         <>
           <br />
           {partial}

@@ -14,6 +14,7 @@ import { StatusBadge } from "../status-badge.tsx";
 import { useText, useUi } from "../ui.ts";
 import { renderShare } from "../../text/counts.ts";
 import { messages } from "../../text/language.ts";
+import { useMayBeFiltered } from "../hooks/use-may-be-filtered.ts";
 
 const text = messages({
   en: {
@@ -71,13 +72,14 @@ export function SidecarAlert({
   const words = useText(text);
   const { router } = useUi();
   const live = useLive(endpointsOf(service));
+  const isPartial = useMayBeFiltered(live.freshness.value.isFiltered);
   const endpoints = live.value.value ?? [];
   const failing = (only ? sidecarsOf(only, endpoints) : endpoints.filter(isSidecar)).filter(ownFailureOf);
   const [first] = failing;
   const reason = first && ownFailureOf(first);
   if (first === undefined || reason === undefined) return null;
 
-  const isOutage = failing.length === endpoints.length && !live.freshness.value.isFiltered;
+  const isOutage = failing.length === endpoints.length && !isPartial;
   const { ID: id, Service: name } = first.Service;
   return (
     <p class="page-alert is-critical">
