@@ -22,7 +22,10 @@ function agent(): { readonly gone: string[]; readonly deps: Parameters<typeof ha
       gone.push(`${what} ${id}`);
       return Promise.resolve();
     };
-  return { gone, deps: { removeService: record("service"), removeCheck: record("check") } };
+  return {
+    gone,
+    deps: { advanceTime: () => undefined, removeService: record("service"), removeCheck: record("check") },
+  };
 }
 
 describe("a sticky deregistration", () => {
@@ -59,7 +62,11 @@ describe("a sticky deregistration", () => {
     const remove = async (_: string, untilMs: number): Promise<void> => void seen.push(untilMs);
     const target = { Node: "n", ServiceID: "web", CheckID: "", Namespace: "team", RequestedAt };
     const event = { ...receivedEvent(buildDeregisterEvent(target).Payload), delay };
-    await handleDeregisterEvent({ removeService: remove, removeCheck: remove }, silentLog, event);
+    await handleDeregisterEvent(
+      { advanceTime: () => undefined, removeService: remove, removeCheck: remove },
+      silentLog,
+      event,
+    );
     expect(seen).toEqual([...limits]);
   });
 

@@ -42,6 +42,8 @@ export function buildDeregisterEvent({
 
 /** Removes local registrations, unless they were made after `untilMs`. */
 export interface Registrations {
+  /** Dates all further registrations after `wallMs`. */
+  advanceTime(wallMs: number): void;
   removeService(id: string, untilMs: number): Promise<void>;
   removeCheck(id: string, untilMs: number): Promise<void>;
 }
@@ -56,6 +58,9 @@ export async function handleDeregisterEvent(
   try {
     const { ServiceID, CheckID, Namespace, RequestedAt } = decodeRemoval(Payload);
     if (delay === "beforeJoin" && RequestedAt === undefined) return;
+
+    // Each later join replays the event. It must then spare what follows now, also if the requester's clock is ahead.
+    if (RequestedAt !== undefined) registrations.advanceTime(RequestedAt);
 
     // An event that arrives at once does not depend on the clocks of two hosts.
     const untilMs = delay === undefined ? Infinity : (RequestedAt ?? Infinity);

@@ -308,6 +308,11 @@ export class Registrar {
     });
   }
 
+  /** Dates all further registrations after `wallMs`, a time of another host's clock. */
+  advanceTime(wallMs: number): void {
+    this.#writer.advanceTime(wallMs);
+  }
+
   /** Removes a service if it was registered by `untilMs`, without an ACL check. */
   removeService(id: string, untilMs = Infinity): Promise<void> {
     return this.#change(keysWithSidecar(id), undefined, () => {

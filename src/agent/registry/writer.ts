@@ -49,6 +49,8 @@ export class Writer {
   readonly #reapAfterMs = new Map<string, number>();
   /** Wall-clock time of the latest registration, by the key of a service or check. */
   readonly #registeredAtMs = new Map<string, number>();
+  /** Lower bound of new times in `#registeredAtMs`, as in a hybrid logical clock. */
+  #earliestMs = 0;
   /** Changes of TTL files and damaged files that the current command waits for. */
   #otherChanges: Promise<void>[] = [];
 
@@ -76,6 +78,11 @@ export class Writer {
     for (const state of states) this.ttlFiles.found(state);
   }
 
+  /** Ignores a time that the files cannot hold. */
+  advanceTime(wallMs: number): void {
+    if (Number.isSafeInteger(wallMs + 1)) this.#earliestMs = Math.max(this.#earliestMs, wallMs + 1);
+  }
+
   isRegisteredAfter(key: string, wallMs: number): boolean {
     return (this.#registeredAtMs.get(key) ?? 0) > wallMs;
   }
@@ -83,7 +90,7 @@ export class Writer {
   /** Records and returns the time of a registration. A restored one keeps the time of its file, if that has one. */
   #stamp(key: string, source: Source): number {
     const savedMs = source === "disk" ? this.#registeredAtMs.get(key) : undefined;
-    const atMs = savedMs || Math.floor(this.#deps.clock.wallMs());
+    const atMs = savedMs || Math.max(this.#earliestMs, Math.floor(this.#deps.clock.wallMs()));
     this.#registeredAtMs.set(key, atMs);
     return atMs;
   }
