@@ -2,7 +2,7 @@
 import { applyTheme, chosenLanguage, savedTheme } from "./frame/preferences.ts";
 import { languageTags } from "./text/language.ts";
 
-// A browser that blocks site data throws on any access. Preferences are then dropped, and the tab's storage acts as full.
+// A browser that blocks site data throws on any access. Preferences are then dropped, and the tab's storage is full.
 for (const name of ["localStorage", "sessionStorage"] as const) {
   try {
     window[name].getItem("");
