@@ -29,8 +29,9 @@ export function endLogin(ui: Ui, self: Login | null | undefined): void {
   closePage(ui);
   ui.access.logOut();
   // The chosen syntaxes are stored by the names of folders.
-  for (const key of Object.keys(localStorage))
+  for (const key of Object.keys(localStorage)) {
     if (key.startsWith("proconsul-syntax ")) localStorage.removeItem(key);
+  }
   render(<LoggedOut ui={ui} revocation={revocation} accessor={self?.AccessorID} />, document.body);
 }
 
