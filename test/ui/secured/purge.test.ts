@@ -35,4 +35,26 @@ describeInBrowser("a purge", () => {
     await versions.getByText("harmless").first().waitFor();
     expect(await versions.locator(".version-table tbody tr").count()).toBe(1);
   });
+
+  test("clears the earlier values in API watches, and leaves the current ones", async () => {
+    const { leader, client } = await sharedUiCluster({ hasAcls: true });
+    const root = new ApiCaller({ httpUrl: leader.url }, token);
+    await root.json("PUT kv-history/limits", { Rules: [{ Prefix: "watched/", MaxVersions: 10 }] });
+    for (const key of ["replaced", "deleted"]) await root.json(`PUT kv/watched/${key}`, 31_337);
+    const { page } = await openPage(`${client.url}/ui/dc1/watch`, { token });
+    const watch = async (path: string, secret: string, change: () => Promise<unknown>): Promise<void> => {
+      await page.getByLabel("API path").fill(`/v1/kv/watched/${path}`);
+      await page.getByRole("button", { name: "Watch" }).click();
+      await page.getByText(secret).first().waitFor();
+      await change();
+      await root.json("PUT kv-history/purge?key=watched/&recurse");
+      await page.getByText("(earlier value removed)").first().waitFor();
+      await page.getByText(secret).first().waitFor({ state: "detached" });
+    };
+
+    await watch("deleted", btoa("31337"), () => root.json("DELETE kv/watched/deleted"));
+    await watch("replaced?raw", "31337", () => root.json("PUT kv/watched/replaced", 42_424));
+    await watch("?recurse", btoa("42424"), () => root.json("PUT kv/watched/replaced", 777));
+    await page.getByText(btoa("777")).waitFor();
+  });
 });

@@ -2,14 +2,23 @@
 import { diffLines } from "diff";
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
+import { StatusError } from "../../../client/http/errors.ts";
 import { problemOf } from "../../../client/http/problem.ts";
 import { anyValue } from "../../../client/json/reader.ts";
-import { read } from "../../../client/http/indexed-read.ts";
+import type { HttpClient, Reading } from "../../../client/http/http-client.ts";
+import { read, readWithHeaders, type ReadTarget } from "../../../client/http/indexed-read.ts";
 import { parseReadTarget } from "../../../client/http/typed-request.ts";
 import { watch } from "../../../client/watch/watch.ts";
-import { apiHref } from "../../../client/http/route.ts";
+import { apiHref, apiRoute } from "../../../client/http/route.ts";
 import { webClock } from "../../data/web-clock.ts";
 import { curlCommand } from "../../model/commands.ts";
+import {
+  valuesInRows,
+  versionsInRows,
+  WatchedValues,
+  type ListVersions,
+  type ShownValue,
+} from "../../model/kv/watched-values.ts";
 import { CopyCommands } from "../../parts/copy.tsx";
 import { LineBox, type BoxLine } from "../../parts/line-box.tsx";
 import { ProblemPanel } from "../../parts/loaded.tsx";
@@ -26,6 +35,7 @@ const text = messages({
     start: "Watch",
     what: "Shows the full response first, then each change as a diff.",
     notPath: "The path must start with /v1/.",
+    withdrawn: "(earlier value removed)",
   },
   zh: {
     watch: "API 监视",
@@ -33,10 +43,12 @@ const text = messages({
     start: "监视",
     what: "先显示完整结果，之后每次变化显示删除和新增的行。",
     notPath: "API 路径以 /v1/ 开头。",
+    withdrawn: "（旧值已移除）",
   },
 });
 
 const example = apiHref("GET /v1/health/state/{state}", { state: "critical" });
+const keysPath = apiHref("GET /v1/kv/{key}", { key: "" });
 /** Maximum lines retained. */
 const retainedMax = 3_000;
 /** Context lines around a change. */
@@ -84,6 +96,7 @@ function Changes({ path }: { readonly path: string }): JSX.Element {
   const { live, language } = useUi();
   const [lines, setLines] = useState<readonly BoxLine[]>([]);
   const [error, setError] = useState<unknown>();
+  const [values] = useState(() => new WatchedValues());
   const request = parseReadTarget(path);
 
   useStream(path, async (signal) => {
@@ -103,11 +116,24 @@ function Changes({ path }: { readonly path: string }): JSX.Element {
         const head = `${time}  X-Consul-Index: ${event.reading.index}`;
         const change = differences(before, response);
         before = response;
+        values.show(valuesIn(request, event.reading, response));
         setLines((known) => numbered(known, [{ text: head, kind: "head" }, ...change]));
       }
     } catch (failure) {
+      // The key was deleted, or the token may no longer read it.
+      values.show([]);
       setError(failure);
     }
+  });
+
+  // A purge wakes no read of a key, so the history is polled.
+  useStream(path, async (signal) => {
+    if (request === undefined) return;
+    const gone = await values.withdrawn(versionLister(live.agent, request, signal));
+    if (gone.size === 0) return;
+    const withdraw = (line: BoxLine): BoxLine =>
+      gone.has(line.text.slice(2).trim()) ? { ...line, text: line.text.slice(0, 2) + words.withdrawn } : line;
+    setLines((known) => known.map(withdraw));
   });
 
   if (request === undefined) return <p class="panel">{words.notPath}</p>;
@@ -118,6 +144,45 @@ function Changes({ path }: { readonly path: string }): JSX.Element {
       <LineBox label={words.watch} lines={lines} />
     </>
   );
+}
+
+function valuesIn(
+  { path, query }: ReadTarget,
+  reading: Reading<unknown>,
+  response: string,
+): readonly ShownValue[] {
+  if (!path.startsWith(keysPath)) return [];
+  if (query?.raw === undefined) return valuesInRows(reading.value);
+  const lines = response.split("\n").map((line) => line.trim());
+  const version = Number(query.version ?? reading.index);
+  return [{ key: path.slice(keysPath.length), namespace: "", version, lines }];
+}
+
+/**
+ * Reads histories in the datacenter and namespace that the watched path names. Importing `kvVersions` would split the
+ * bundle of the Key/Value page, which then exceeds its size limit.
+ */
+function versionLister(agent: HttpClient, { query }: ReadTarget, signal: AbortSignal): ListVersions {
+  return async ({ key, namespace }) => {
+    const ns = namespace === "" ? (query?.ns ?? agent.namespace) : namespace;
+    const request = {
+      ...apiRoute("GET /v1/kv/{key}", { key }),
+      query: { versions: "", dc: query?.dc ?? agent.datacenter, ns },
+    };
+    try {
+      const { value } = await readWithHeaders(agent, request, {
+        signal,
+        to: (rows, reply) => {
+          const recording = reply.header("x-proconsul-history");
+          return recording === "on" || recording === "changes" ? versionsInRows(rows) : undefined;
+        },
+      });
+      return value;
+    } catch (error) {
+      if (error instanceof StatusError && error.status === 404) return [];
+      throw error;
+    }
+  };
 }
 
 type Line = Pick<BoxLine, "text" | "kind">;
