@@ -146,7 +146,7 @@ function skipPolicyWrites(machine: StateMachine): StateMachine {
     ...machine,
     apply: (index, command, decoded) =>
       command[0] === aclWrites.setPolicies.type && index % 2 === 0
-        ? undefined
+        ? index
         : machine.apply(index, command, decoded),
   };
 }

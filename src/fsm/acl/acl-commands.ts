@@ -309,29 +309,35 @@ export const aclCommands: readonly AnyCommand[] = [
           : (tokenProblem(scope, token, rules) ?? tokenWithNames(scope, token)),
     });
   }),
-  encodedCommand(aclWrites.setPolicies, (scope, index, request) =>
-    upsertAll(scope, aclPolicies, {
-      index,
-      rows: request.children("Policies", AclPolicy),
-      admit: (policy) => nameProblem(scope, policy, [aclPolicies, "Policy"]) ?? policy,
-    }),
+  encodedCommand(
+    aclWrites.setPolicies,
+    (scope, index, request) =>
+      upsertAll(scope, aclPolicies, {
+        index,
+        rows: request.children("Policies", AclPolicy),
+        admit: (policy) => nameProblem(scope, policy, [aclPolicies, "Policy"]) ?? policy,
+      }) ?? index,
   ),
   encodedCommand(aclWrites.setRoles, (scope, index, request) => {
     const allowsMissingLinks = request.get("AllowMissingLinks");
     const rows = request.children("Roles", AclRole);
-    return upsertAll(scope, aclRoles, {
-      index,
-      rows,
-      admit: (role) => admitRole(scope, role, allowsMissingLinks),
-    });
+    return (
+      upsertAll(scope, aclRoles, {
+        index,
+        rows,
+        admit: (role) => admitRole(scope, role, allowsMissingLinks),
+      }) ?? index
+    );
   }),
-  encodedCommand(aclWrites.setBindingRules, (scope, index, request) =>
-    upsertAll(scope, aclBindingRules, {
-      index,
-      rows: request.children("BindingRules", AclBindingRule),
-      isLocal: () => true,
-      admit: (rule) => bindingRuleProblem(scope, rule) ?? rule,
-    }),
+  encodedCommand(
+    aclWrites.setBindingRules,
+    (scope, index, request) =>
+      upsertAll(scope, aclBindingRules, {
+        index,
+        rows: request.children("BindingRules", AclBindingRule),
+        isLocal: () => true,
+        admit: (rule) => bindingRuleProblem(scope, rule) ?? rule,
+      }) ?? index,
   ),
   encodedCommand(aclWrites.setAuthMethods, (scope, index, request) =>
     upsertAll(scope, aclAuthMethods, {

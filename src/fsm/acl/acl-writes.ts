@@ -34,3 +34,12 @@ export async function proposeAcl<Body>(
   const result = await proposeEncoded(consensus, { type, codec }, codec.make(body));
   return result instanceof Refusal ? result : undefined;
 }
+
+/** Like `proposeAcl` for an upsert of policies, roles or binding rules, but resolves to its index on success. */
+export async function proposeUpsert<Body>(
+  consensus: Proposer,
+  upsert: Write<Body>,
+  body: Partial<NoInfer<Body>>,
+): Promise<Refusal | number> {
+  return (await proposeEncoded(consensus, upsert, upsert.codec.make(body))) as Refusal | number;
+}
