@@ -22,7 +22,7 @@ import { openPages } from "../../src/ui/data/live-pages.ts";
 
 let agent: AgentProcess;
 beforeAll(async () => {
-  agent = await startAgent();
+  agent = await startAgent(undefined, { extra: ["-hcl=http_config { reject_kv_path_traversal = false }"] });
 }, 120_000);
 afterAll(async () => agent[Symbol.asyncDispose]());
 

@@ -158,7 +158,9 @@ describeInBrowser("claims about services", () => {
     });
     const page = await open("dc1/intentions/:default:web::default:cl-api");
     await page.getByRole("radio", { name: "HTTP rules (L7)" }).check();
+    await shows(page, "allows every request that no earlier one denies");
     await page.getByLabel("Path starts with").fill("/public");
+    await page.getByText("allows every request").waitFor({ state: "detached" });
     await click(page, "Save");
     await shows(page, "Saved");
     expect(

@@ -69,6 +69,11 @@ export function PermissionFields({
       <button type="button" onClick={() => onChange(withNewPermission(permissions))}>
         {words.addPermission}
       </button>
+      {permissions.find(matchesAll)?.action === "allow" ? (
+        <p class="page-alert" role="status">
+          {words.allowsRest}
+        </p>
+      ) : null}
       {permissions.some(matchesAll) ? null : (
         <div class="page-alert unmatched" role="status">
           <p>{words.unmatched}</p>

@@ -32,6 +32,7 @@ export const text = messages({
     deleteWidens: "That may allow traffic which this intention denies.",
     unmatched:
       "Requests that match none of these permissions follow the default policy, not another intention. If the default is to allow, they all pass.",
+    allowsRest: "One of these permissions allows every request that no earlier one denies.",
     denyOthers: "Deny all other requests",
     permissions: "Permissions",
     permission: (place: string) => `Permission ${place}`,
@@ -93,6 +94,7 @@ export const text = messages({
     deleteWidens: "此意图所拒绝的流量可能因此被放行。",
     unmatched:
       "不匹配任何权限的请求由默认策略决定，而不是由其他意图决定。如果默认为允许，这些请求都会被放行。",
+    allowsRest: "其中一条权限会放行所有未被前面的权限拒绝的请求。",
     denyOthers: "拒绝其他所有请求",
     permissions: "权限",
     permission: (place: string) => `权限 ${place}`,
