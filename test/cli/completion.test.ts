@@ -116,7 +116,7 @@ test.skipIf(!haveProgram("fish", ["--version"]))(
         .filter(Boolean);
     expect(words("proconsul operator ra")).toEqual(["raft"]);
     expect(words("proconsul kv ")).toEqual(
-      "add delete export get history import locks purge put renew revert sync".split(" "),
+      "add delete export get history import keep locks purge put renew revert sync".split(" "),
     );
     expect(words("proconsul kv get -rec")).toEqual(["-recurse"]);
     expect(words("proconsul nosuch ")).toEqual([]);

@@ -14,7 +14,7 @@ const auditFile = join(folder, "audit.json");
 const settings = `http_config { threads = 2 }
 audit {
   enabled = true
-  sink "main" { path = "${auditFile}", endpoints = ["/v1/kv/audited"], methods = ["GET"] }
+  sink "main" { path = "${auditFile}", endpoints = ["/v1/kv/audited", "-/v1/snapshot"], methods = ["GET"] }
 }
 leave_on_terminate = true
 telemetry { prometheus_retention_time = "1h" }

@@ -142,10 +142,13 @@ function add(rows: Map<string, JsonValue>, name: string, value: JsonValue): void
 }
 
 /** Adds a row for each change of the key history, whichever record holds it. */
-function addJournal(rows: Map<string, JsonValue>, { Changes = null, ...journal }: JsonObject): void {
+function addJournal(rows: Map<string, JsonValue>, record: JsonObject): void {
+  // The index of each change tells its position.
+  const { Changes = null, Listed = null, ListedAt: _, ...journal } = record;
   rows.set("key-journal ", journal);
-  for (const change of isJsonArray(Changes) ? Changes : [])
+  for (const change of [Changes, Listed].flatMap((list) => (isJsonArray(list) ? list : []))) {
     if (isObject(change)) add(rows, `key-change ${nameOf(change)} ${nameOf(change["Index"])}`, change);
+  }
 }
 
 function addActivity(rows: Map<string, JsonValue>, { Entries = null }: JsonObject): void {

@@ -116,7 +116,7 @@ function printDiffs(context: Context, key: string, versions: readonly KvVersion[
     Key: key,
     FromVersion: before?.Version ?? 0,
     ToVersion: after.Version,
-    Diff: diffVersions(before, after).join("\n"),
+    Diff: diffVersions(before, after, context.inline).join("\n"),
   }));
   if (isJsonWanted(context.flags)) printJson(context, diffs);
   else context.out(diffs.map(({ Diff }) => Diff).join("\n\n"));
