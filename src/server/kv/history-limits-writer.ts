@@ -3,9 +3,10 @@
  * state may not show yet.
  */
 import * as codes from "../../domain/errors/codes.ts";
-import { propose } from "../../fsm/propose.ts";
+import { propose, type GatedConsensus } from "../../fsm/propose.ts";
 import { systemMetadataCommand } from "../../fsm/system-commands.ts";
 import { messageOf } from "../../lib/errors.ts";
+import type { Log } from "../../lib/log.ts";
 import {
   HistoryLimits,
   historyLimitsKey,
@@ -19,8 +20,6 @@ import { features } from "../../wire/gossip/features.ts";
 import { KeyHistoryLimits, type KeyHistoryRule } from "../../wire/kv/history.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { SystemMetadataEntry, SystemMetadataRequest } from "../../wire/structs/operator.ts";
-import type { GatedConsensus } from "../../fsm/propose.ts";
-import type { Log } from "../../lib/log.ts";
 
 interface Leader {
   readonly server: { readonly consensus: GatedConsensus; readonly log: Log };

@@ -195,7 +195,8 @@ export function* purgeHistory(
   }: { readonly matches: (key: string) => boolean; readonly skipsCompaction: boolean },
 ): SlicedWork<void> {
   const history = kvHistoryLog.write(scope);
-  // Compacts first, so that versions beyond a byte limit do not reappear in the freed space.
+  // Both parts compact first, so that versions beyond a byte limit do not reappear in the freed space.
+  // The listed changes go first: they must not decide whether the others are compacted.
   const listed = yield* history.filter(({ Key, IsListed }) => IsListed && matches(Key));
   if ((yield* byteLimitedRules(history, listed)).size > 0) {
     yield* history.shrinkListed(history.limits.totalBytes);
