@@ -63,8 +63,35 @@ const failuresOf03: Release["failures"] = [
   },
 ];
 
+/** The changelog has the upgrade step for each of these defaults. */
+const failuresOfRc4: Release["failures"] = [
+  ...["src/sdk/high-level", "src/sdk/high-level+new-library"].map((suite) => ({
+    suite,
+    reason: "The key history kept deleted values without a rule.",
+    tests: { "kv > history lists versions, and revert restores a deleted key": '-     "set",' },
+  })),
+  {
+    suite: "test/agent/remote-exec",
+    reason: "exec exited with 0 although no node ran the command.",
+    tests: { "an agent runs remote commands only if its config enables them": "+   2," },
+  },
+  {
+    suite: "test/cli/json-output",
+    reason: "Keys with a .. segment were accepted, which operator security reported.",
+    tests: { "documents have the API's field names, base64 values and RFC 3339 times": "KV path traversal" },
+  },
+  {
+    suite: "test/locks/lock",
+    reason: "lock did not report the loss of its lock, and exited with 0.",
+    tests: {
+      "the loss of its session ends the child: with SIGTERM, and if need be with SIGKILL": "Lock lost: ",
+      "lock terminates its child when the agent dies": "Lock lost: ",
+    },
+  },
+];
+
 export const releases: readonly Release[] = [
-  { commit: lastRelease, tests: 1001, failures: [] },
+  { commit: lastRelease, tests: 1001, failures: failuresOfRc4 },
   { commit: "20e4dce9", tests: 1001, failures: [] },
   { commit: "04c3d9e4", tests: 1001, failures: [] },
   { commit: "d03580fe", tests: 1001, failures: [] },
