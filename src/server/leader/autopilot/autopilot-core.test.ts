@@ -15,7 +15,7 @@ import {
 } from "./autopilot-core.ts";
 import { nextRoleChange } from "./autopilot-changes.ts";
 import { selectVoters } from "./autopilot-voters.ts";
-import { deadServers, joinPlan, pruning } from "./autopilot-pruning.ts";
+import { joinPlan, planRemovals } from "./autopilot-pruning.ts";
 
 const settings: AutopilotSettings = {
   cleanupDeadServers: true,
@@ -245,19 +245,10 @@ describe("dead servers", () => {
   const five = ["a", "b", "c", "d", "e"].map((id) => raft(id));
   const alive = (ids: string): Map<string, KnownServer> => new Map([...ids].map((id) => [id, known(id)]));
 
-  test("are grouped by suffrage and by presence in gossip", () => {
+  test("are ordered by suffrage and by presence in gossip", () => {
     const servers = [...five, raft("x", false), raft("y", false)];
-    const dead = deadServers(
-      servers,
-      alive("abc").set("d", known("d", "failed")).set("y", known("y", "left")),
-    );
-    expect(dead).toMatchObject({
-      failedVoters: [{ id: "d" }],
-      failedNonVoters: [{ id: "y" }],
-      staleVoters: ["e"],
-      staleNonVoters: ["x"],
-    });
-    expect(pruning(dead, settings, 5)).toEqual([
+    const members = alive("abc").set("d", known("d", "failed")).set("y", known("y", "left"));
+    expect(planRemovals(servers, members, settings)).toEqual([
       { kind: "remove", id: "y" },
       { kind: "remove", id: "x" },
       { kind: "remove", id: "e" },
@@ -265,19 +256,15 @@ describe("dead servers", () => {
     ]);
   });
 
-  const kinds = (voters: number, deadCount: number, minQuorum: number): string =>
-    pruning(
-      {
-        failedVoters: Array.from({ length: deadCount }, (_, at) => known(`s${at}`, "failed")),
-        failedNonVoters: [],
-        staleVoters: [],
-        staleNonVoters: [],
-      },
-      { minQuorum },
-      voters,
-    )
+  const kinds = (voters: number, deadCount: number, minQuorum: number): string => {
+    const servers = Array.from({ length: voters }, (_, at) => raft(`s${at}`));
+    const members = new Map(
+      servers.map(({ id }, at) => [id, known(id, at < deadCount ? "failed" : "alive")]),
+    );
+    return planRemovals(servers, members, { minQuorum })
       .map(({ kind }) => kind[0])
       .join("");
+  };
   // r: remove, k: keep.
   const cases: readonly (readonly [number, number, number, string])[] = [
     [1, 1, 0, "k"],
@@ -351,8 +338,8 @@ describe("joining", () => {
 test("with an external log, one voter is enough", () => {
   const external = { ...settings, hasExternalLog: true };
   expect(nextView(undefined, inputs(0, { settings: external })).failureTolerance).toBe(2);
-  const dead = { failedVoters: [], failedNonVoters: [], staleVoters: ["b", "c"], staleNonVoters: [] };
-  expect(pruning(dead, external, 3).map(({ kind }) => kind)).toEqual(["remove", "remove"]);
+  const actions = planRemovals([raft("a"), raft("b"), raft("c")], new Map([["a", known("a")]]), external);
+  expect(actions.map(({ kind }) => kind)).toEqual(["remove", "remove"]);
   const two = [raft("a"), raft("b")];
   expect(joinPlan(two, { id: "new", address: "b:8300" }, external)).toMatchObject({ removeIds: ["b"] });
 });

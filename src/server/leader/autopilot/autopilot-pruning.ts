@@ -3,7 +3,7 @@ import type { ConsensusServer } from "../../../ports/consensus.ts";
 import { quorumOf, type AutopilotSettings, type KnownServer } from "./autopilot-core.ts";
 
 /** Dead servers in the Raft configuration, each list sorted by ID. */
-export interface DeadServers {
+interface DeadServers {
   /** Failed or left in gossip. */
   readonly failedVoters: readonly KnownServer[];
   readonly failedNonVoters: readonly KnownServer[];
@@ -23,8 +23,18 @@ export type PruneAction =
 const tooFew = "would leave fewer voters than the minimum number allowed";
 const unsafe = "removal of a majority of servers is not safe";
 
+/** Decides for each configured server that is not alive, in the order of execution. */
+export function planRemovals(
+  configuration: readonly ConsensusServer[],
+  known: ReadonlyMap<string, KnownServer>,
+  settings: Pick<AutopilotSettings, "minQuorum" | "hasExternalLog">,
+): PruneAction[] {
+  const voterCount = configuration.filter(({ voter }) => voter).length;
+  return pruning(deadServers(configuration, known), settings, voterCount);
+}
+
 /** Classifies the configured servers that are not alive. */
-export function deadServers(
+function deadServers(
   configuration: readonly ConsensusServer[],
   known: ReadonlyMap<string, KnownServer>,
 ): DeadServers {
@@ -48,7 +58,7 @@ export function deadServers(
  * Plans removals in order. Non-voters are always removed; voters only while a quorum remains, and not below
  * `minQuorum`.
  */
-export function pruning(
+function pruning(
   dead: DeadServers,
   settings: Pick<AutopilotSettings, "minQuorum" | "hasExternalLog">,
   voterCount: number,

@@ -24,7 +24,7 @@ import {
   type KnownServer,
   type ServerLogStats,
 } from "./autopilot-core.ts";
-import { deadServers, joinPlan, pruning, type PruneAction } from "./autopilot-pruning.ts";
+import { joinPlan, planRemovals, type PruneAction } from "./autopilot-pruning.ts";
 import { selectVoters } from "./autopilot-voters.ts";
 import { roleWarnings } from "./autopilot-warnings.ts";
 import type { DataVerifier } from "../../checksums/data-verifier.ts";
@@ -454,11 +454,8 @@ export class Autopilot implements Disposable {
     if (this.#isolation.isUndecided) return;
     const settings = this.#settings();
     if (!settings.cleanupDeadServers) return;
-    const plan = (minQuorum: number): readonly PruneAction[] => {
-      const { servers } = this.#deps.consensus.status();
-      const voterCount = servers.filter(({ voter }) => voter).length;
-      return pruning(deadServers(servers, this.#known()), { ...settings, minQuorum }, voterCount);
-    };
+    const plan = (minQuorum: number): readonly PruneAction[] =>
+      planRemovals(this.#deps.consensus.status().servers, this.#known(), { ...settings, minQuorum });
     const removals = (minQuorum: number): number =>
       plan(minQuorum).filter(({ kind }) => kind === "remove").length;
     // Two voters would need the waiting server. Three have a quorum again as soon as the dead one returns.
