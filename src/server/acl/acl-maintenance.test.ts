@@ -7,6 +7,8 @@ import { aclPolicies, aclTokens } from "../../state/acl/tables.ts";
 import { getSystemMetadata } from "../../state/cluster/system-metadata.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
 import { anonymousId } from "../../domain/well-known-names.ts";
+import { recordCases } from "../../lib/testing/recorded.ts";
+import { runMaintenanceCase } from "./testing/maintenance-cases.ts";
 
 const minute = 60e9;
 
@@ -63,4 +65,30 @@ test("built-in policies and tokens are recreated after restoring a snapshot with
   const short = await world.token({ ExpirationTTL: minute });
   await world.clock.pass(60_001);
   expect(aclTokens.get(world.store, short.AccessorID)).toBeUndefined();
+});
+
+test("seeded terms give the recorded log entries and messages", async () => {
+  expect(await recordCases(200, runMaintenanceCase)).toMatchInlineSnapshot(`
+    "169 entry of type 11
+    400 entry of type 159
+    308 entry of type 17
+    112 entry of type 18
+    291 entry of type 19
+    11 error: failed to create the initial management token
+    270 info: Created ACL _ policy
+    156 info: Created ACL anonymous token from configuration
+    271 info: Created ACL token from configuration
+    98 info: deleting expired ACL tokens
+    47 leadership lost
+    28 refused
+    491 reload
+    372 replication starts
+    939 replication stops
+    200 seed
+    470 start
+    239 stop
+    122 warn: Configuring a non-UUID management token is deprecated
+    14 warn: closed the ACL bootstrap, because this datacenter's ACLs come from another
+    b8b1fbac5ffed237"
+  `);
 });
