@@ -7,17 +7,19 @@
  * journal, and in format 6 only in the padding of the Raft journal. Their snapshots are those of format 4.
  * Format 7 is the directory of format 6 after a start and a write. Format 8 adds a counter in a namespace.
  * Format 9 adds a write with an idempotency key, and format 10 a queue whose first item was released once.
- * Format 11 adds queue settings, a delayed item and a dead letter. Release 0.3.0 has raised its index to about
+ * Format 11 adds queue settings, a delayed item and a dead letter. Its index is raised to about
  * 10^12, and its term to 167. Format 12 adds a snapshot with checksums, and a key before and after it.
  * Format 13 adds two claimed items of `saved/`. The first was overwritten, and the session of the second has ended.
  * Format 14 adds three items of `next/`: one was acknowledged with a receipt, and one is claimed after a stall.
  * Format 15 adds a weight override of `db`, and format 16 an invitation, which has expired, and a key after it.
+ * Format 17, from 1.0.0-rc.4, adds a cluster ID, and a key with two versions.
  */
 import { afterAll, expect, test } from "bun:test";
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { dataFormat } from "../../src/runtime/data/data-format.ts";
 import { until } from "../../src/runtime/testing/until.ts";
 import { startAgent, type AgentProcess } from "../../tools/harness/agent-process.ts";
 
@@ -132,7 +134,7 @@ async function nextToken({ httpUrl }: AgentProcess): Promise<number> {
   return Number(acquired.headers.get("x-proconsul-index"));
 }
 
-test.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16])(
+test.each(Array.from({ length: dataFormat }, (_, at) => at + 1))(
   "opens a format %d data directory, and begins the key history with its values",
   async (format) => {
     await using agent = await startOn(`format-${format}-folder.tgz`);
@@ -153,7 +155,12 @@ test.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16])(
     if (format >= 14) await expectAdvance(agent);
     if (format >= 15) expect(await read(agent, "/v1/overrides")).toMatchObject([{ Weight: { Value: 7 } }]);
     if (format >= 16) expect(await read(agent, "/v1/kv/invited?raw")).toBe(true);
-    expect(JSON.stringify(await read(agent, "/v1/agent/diagnose"))).toMatch(/"ClusterID":"[\da-f]{16}"/u);
+    const diagnosis = JSON.stringify(await read(agent, "/v1/agent/diagnose"));
+    expect(diagnosis).toMatch(format >= 17 ? '"ClusterID":"b9aa0b0b95450797"' : /"ClusterID":"[\da-f]{16}"/u);
+    if (format >= 17) {
+      const values = await read(agent, "/v1/kv/identified?versions&values");
+      expect(values).toMatchObject([{ Value: btoa("2") }, { Value: btoa("1") }]);
+    }
     await fetch(`${agent.httpUrl}/v1/kv-history/rule`, { method: "PUT", body: '{"Prefix":"old/"}' });
     await fetch(`${agent.httpUrl}/v1/kv/old/21`, { method: "PUT", body: "new" });
     const versions = await read(agent, "/v1/kv/old/21?versions&values");
