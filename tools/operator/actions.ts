@@ -259,14 +259,13 @@ export async function upgrade(site: Site, rng: Rng): Promise<void> {
 export async function rollBack(site: Site, rng: Rng): Promise<void> {
   await using spare = site.openSpare();
   spare.program = must(site.options.oldProgram, "the cluster began with an old program");
-  const release = /Proconsul v(\d+\.\d+)/u.exec(await spare.runOk(["version"]))?.[1];
+  const release = /Proconsul v(\S+)/u.exec(await spare.runOk(["version"]))?.[1];
   await site.manage(["operator", "rollback", "check", `-to=${release}`]);
   await spare.runOk(["operator", "upgrade", "check", (await site.saveBackup()).path]);
   const leader = await (await site.manager()).call<string>("status/leader", { token: site.token });
   const rankOf = ({ address }: Machine): number => Number(`${address}:8300` === leader);
   for (const machine of [...site.servers.toSorted((a, b) => rankOf(a) - rankOf(b)), ...site.clients]) {
     await machine.stop();
-    for (const name of ["data/raft", "data/data-format"]) machine.erase(name);
     machine.program = spare.program;
     await machine.start();
     await until(`${machine.name} to catch up`, () => machine.call("agent/ready", { token: "" }), {

@@ -58,5 +58,5 @@ export function checkOut(commit: string, tree: string, library: "old" | "new"): 
   for (const path of libraryModules) redirect(join(tree, path), path, "library");
   // Tests bundle the library to run it in Node.
   const bundler = "tools/build/sdk.ts";
-  redirect(join(tree, existsSync(join(tree, bundler)) ? bundler : "tools/build-sdk.ts"), bundler, "library");
+  redirect(join(tree, bundler), bundler, "library");
 }

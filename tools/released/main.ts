@@ -1,23 +1,21 @@
 /**
- * Runs the end-to-end tests of a release against the working tree, and compares their simulated outages.
+ * Runs the end-to-end tests of the last release against the working tree, and compares their simulated outages.
  *
- *     npm run test:released                        the last release
+ *     npm run test:released                        everything
  *     npm run test:released -- reload new-library  suites whose name contains one of the words
  *     npm run test:released -- outages             only the outages; `outages:2of3` selects rows
- *     npm run test:released -- --release COMMIT    another release
  */
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
-import { parseArgs } from "node:util";
 import { programVariable } from "../harness/program.ts";
 import { buildProgram, settingsFor } from "../runner/environment.ts";
 import { endTests, runTestGroup } from "../runner/process.ts";
 import { printOutcome } from "../runner/report.ts";
 import { checkOut, root, usageVariable, writeLauncher } from "./checkout.ts";
-import { compareOutages, type Target } from "./outages.ts";
-import { lastRelease, releases } from "./releases.ts";
+import { compareOutages } from "./outages.ts";
+import { lastRelease } from "./releases.ts";
 import { selectRuns, suitesOf, type Suite } from "./suites.ts";
 import { fullRunProblems, suiteProblems, type SuiteResult } from "./verdict.ts";
 
@@ -54,30 +52,26 @@ function printTotals(results: readonly SuiteResult[]): void {
 }
 
 /** Returns the problems found. */
-async function testRelease(revision: string, words: readonly string[]): Promise<readonly string[]> {
-  const git = spawnSync("git", ["-C", root, "rev-parse", "--verify", `${revision}^{commit}`], {
+async function testRelease(words: readonly string[]): Promise<readonly string[]> {
+  const { commit } = lastRelease;
+  const git = spawnSync("git", ["-C", root, "rev-parse", "--verify", `${commit}^{commit}`], {
     encoding: "utf8",
   });
   if (git.status !== 0)
-    return [`git finds no commit ${revision}; in a shallow clone, run: git fetch --unshallow`];
-  const commit = git.stdout.trim();
-  const release = releases.find((one) => commit.startsWith(one.commit));
+    return [`git finds no commit ${commit}; in a shallow clone, run: git fetch --unshallow`];
   const scratch = mkdtempSync(join(tmpdir(), "released-"));
   process.on("exit", () => rmSync(scratch, { recursive: true, force: true }));
 
   const { suiteWords, outageWords } = selectRuns(words);
-  const target = { commit, release, scratch };
   return [
-    ...(suiteWords === undefined ? [] : await runSuites(target, suiteWords)),
-    ...(outageWords === undefined ? [] : await compareOutages(target, outageWords)),
+    ...(suiteWords === undefined ? [] : await runSuites(scratch, suiteWords)),
+    ...(outageWords === undefined ? [] : await compareOutages(scratch, outageWords)),
   ];
 }
 
-async function runSuites(
-  { commit, release, scratch }: Target,
-  words: readonly string[],
-): Promise<readonly string[]> {
-  for (const library of ["old", "new"] as const) checkOut(commit, join(scratch, library), library);
+async function runSuites(scratch: string, words: readonly string[]): Promise<readonly string[]> {
+  for (const library of ["old", "new"] as const)
+    checkOut(lastRelease.commit, join(scratch, library), library);
   const isComplete = words.length === 0;
   const waiting = suitesOf((path) => existsSync(join(scratch, "old", path))).filter(
     ({ name }) => isComplete || words.some((word) => name.includes(word)),
@@ -91,7 +85,7 @@ async function runSuites(
   const work = async (): Promise<void> => {
     for (let suite = waiting.shift(); suite !== undefined; suite = waiting.shift()) {
       const result = await runSuite(suite, scratch, program);
-      const found = suiteProblems(result, release?.failures ?? []);
+      const found = suiteProblems(result, lastRelease.failures);
       if (found.length > 0) console.log(`${result.outcome.output.trim()}\n`);
       else if (result.outcome.failed > 0) console.log("     as expected");
       results.push(result);
@@ -100,7 +94,7 @@ async function runSuites(
   };
   await Promise.all(Array.from({ length: availableParallelism() + 2 }, work));
   printTotals(results);
-  return isComplete ? [...problems, ...fullRunProblems(results, release)] : problems;
+  return isComplete ? [...problems, ...fullRunProblems(results, lastRelease)] : problems;
 }
 
 for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
@@ -109,12 +103,8 @@ for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
     process.exit(130);
   });
 }
-const { values, positionals } = parseArgs({
-  options: { release: { type: "string", default: lastRelease } },
-  allowPositionals: true,
-});
-const deviations = await testRelease(values.release, positionals);
+const deviations = await testRelease(process.argv.slice(2));
 console.log(
-  deviations.length === 0 ? `all results are as expected for ${values.release}` : deviations.join("\n"),
+  deviations.length === 0 ? `all results are as expected for ${lastRelease.commit}` : deviations.join("\n"),
 );
 process.exitCode = deviations.length === 0 ? 0 : 1;

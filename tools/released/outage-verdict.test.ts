@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { operatorMs, outages, type Figures } from "../../sim/agents/outages/table.ts";
 import { needsSeed, outageProblems, renderOutage } from "./outage-verdict.ts";
-import { releases } from "./releases.ts";
+import { lastRelease } from "./releases.ts";
 import { selectRuns } from "./suites.ts";
 
 const failingAgents = { reads: [], staleReads: [], writes: [], dns: [] };
@@ -105,9 +105,7 @@ test("a row gets more seeds while it is worse without a reason", () => {
 });
 
 test("each reason names rows of the table", () => {
-  const listed = releases
-    .flatMap(({ worseOutages = [] }) => worseOutages)
-    .flatMap(({ rows }) => Object.keys(rows));
+  const listed = (lastRelease.worseOutages ?? []).flatMap(({ rows }) => Object.keys(rows));
   expect(outages.map(({ name }) => name)).toEqual(expect.arrayContaining(listed));
 });
 

@@ -1,20 +1,12 @@
 /** Runs the table of outages in the simulators of a release and of the working tree. */
 import { spawn } from "node:child_process";
-import { cpSync, existsSync } from "node:fs";
+import { cpSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { outages, type Sample } from "../../sim/agents/outages/table.ts";
-import { backportHooks } from "./backports.ts";
 import { root, unpack } from "./checkout.ts";
 import { needsSeed, outageHeader, outageProblems, renderOutage } from "./outage-verdict.ts";
-import type { Release } from "./verdict.ts";
-
-export interface Target {
-  readonly commit: string;
-  readonly release: Release | undefined;
-  /** A temporary directory. */
-  readonly scratch: string;
-}
+import { lastRelease } from "./releases.ts";
 
 interface Simulator extends Disposable {
   /** Rejects if the process has ended. Calls must not overlap. */
@@ -45,31 +37,20 @@ function startSimulator(tree: string): Simulator {
 }
 
 /** Prints the rows whose name contains one of the words, or all without words. Returns the problems found. */
-export async function compareOutages(
-  { commit, release, scratch }: Target,
-  words: readonly string[],
-): Promise<readonly string[]> {
+export async function compareOutages(scratch: string, words: readonly string[]): Promise<readonly string[]> {
   const selected = outages.filter(
     ({ name }) => words.length === 0 || words.some((word) => name.includes(word)),
   );
   if (selected.length === 0) return [`no outage's name contains ${words.join(" or ")}`];
 
   const tree = join(scratch, "outages");
-  unpack(commit, tree);
-  if (!existsSync(join(tree, "sim/agents/cluster.ts"))) {
-    const message = "compared no outages: releases before 0.6 have no simulator of whole agents";
-    if (words.length > 0) return [message];
-    console.log(message);
-    return [];
-  }
-
-  backportHooks(tree);
+  unpack(lastRelease.commit, tree);
   cpSync(join(root, driver), join(tree, driver), { recursive: true });
   using released = startSimulator(tree);
   using current = startSimulator(root);
   console.log(`\nMedians, as "release -> working tree" where they differ\n${outageHeader}`);
 
-  const accepted = release?.worseOutages ?? [];
+  const accepted = lastRelease.worseOutages ?? [];
   const problems: string[] = [];
   for (const { name } of selected) {
     const row = { name, before: [] as Sample[], after: [] as Sample[] };

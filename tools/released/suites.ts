@@ -11,25 +11,25 @@ export interface Suite {
   readonly parts: readonly Part[];
 }
 
-// Each entry is a path without `.test.ts`. Its paths in earlier releases follow after spaces.
+// Each entry is a path without `.test.ts`.
 const programFiles = [
-  "test/compare/openapi-responses test/openapi-responses",
-  "test/agent/reload test/reload",
-  "test/agent/start test/agent-start",
-  "test/agent/checks test/checks",
-  "test/agent/remote-exec test/remote-exec",
+  "test/compare/openapi-responses",
+  "test/agent/reload",
+  "test/agent/start",
+  "test/agent/checks",
+  "test/agent/remote-exec",
   "test/cli/json-output",
   "test/cli/sites-status",
-  "test/cluster/extensions test/extensions",
+  "test/cluster/extensions",
   "test/cluster/restart",
-  "test/examples/seed-flow test/seed-flow",
-  "test/kv/sync test/kv-sync",
-  "test/listeners/dns test/dns-agent",
-  "test/listeners/grpc test/grpc",
-  "test/listeners/limits test/limits",
-  "test/locks/lock test/lock",
+  "test/examples/seed-flow",
+  "test/kv/sync",
+  "test/listeners/dns",
+  "test/listeners/grpc",
+  "test/listeners/limits",
+  "test/locks/lock",
   "test/mirrors/agents",
-  "test/monitoring/monitoring test/monitoring",
+  "test/monitoring/monitoring",
   "test/namespaces/file-flags",
   "test/namespaces/mistakes",
   "test/queues/cli",
@@ -39,16 +39,13 @@ const programFiles = [
   "test/security/login-command",
   "test/security/namespace-acls",
   "test/security/tls",
-  "test/stream/streams test/streams",
+  "test/stream/streams",
 ];
 /** These run the CLI in the test's process, against the release's in-process servers. */
 const cliFiles = [
   "test/cli/former-names",
   "test/cli/sites-rollout",
-  "test/kv/sync-limits test/cli/kv-sync-limits",
-];
-/** Version 0.3 lacks these. */
-const newerCliFiles = [
+  "test/kv/sync-limits",
   "test/cli/sites-each",
   "test/cli/sites-rollout-evidence",
   "test/cli/sites-rollout-quota",
@@ -58,24 +55,21 @@ const clientFiles = [
   "src/sdk/high-level",
   "src/sdk/testing",
   "test/client/transports",
-  "test/locks/permissions test/cluster/lock-permissions",
+  "test/locks/permissions",
   "test/queues/client",
 ];
 
 /** Throws if the release lacks a file, so that a moved file cannot drop out unnoticed. */
 export function suitesOf(exists: (path: string) => boolean): readonly Suite[] {
-  const suite = (entry: string, parts: readonly Part[]): Suite => {
-    const stem = entry.split(" ").find((one) => exists(`${one}.test.ts`));
-    if (stem === undefined)
-      throw new Error(`the release lacks ${entry}; add its path to tools/released/suites.ts`);
+  const suite = (stem: string, parts: readonly Part[]): Suite => {
+    if (!exists(`${stem}.test.ts`))
+      throw new Error(`the release lacks ${stem}; update tools/released/suites.ts`);
     return { name: parts.includes("library") ? `${stem}+new-library` : stem, path: `${stem}.test.ts`, parts };
   };
   return [
-    ...[...cliFiles, ...newerCliFiles.filter((stem) => exists(`${stem}.test.ts`))].map((entry) =>
-      suite(entry, ["cli"]),
-    ),
-    ...[...programFiles, ...clientFiles].map((entry) => suite(entry, ["program"])),
-    ...clientFiles.map((entry) => suite(entry, ["program", "library"])),
+    ...cliFiles.map((stem) => suite(stem, ["cli"])),
+    ...[...programFiles, ...clientFiles].map((stem) => suite(stem, ["program"])),
+    ...clientFiles.map((stem) => suite(stem, ["program", "library"])),
   ];
 }
 

@@ -63,18 +63,15 @@ export function suiteProblems(
 }
 
 /** Returns the deviations that only a run of all suites shows. */
-export function fullRunProblems(
-  results: readonly SuiteResult[],
-  release: Release | undefined,
-): readonly string[] {
+export function fullRunProblems(results: readonly SuiteResult[], release: Release): readonly string[] {
   const seen = results.reduce(
     (sum, { outcome }) => sum + outcome.passed + outcome.failed + outcome.skipped,
     0,
   );
-  const problems = (release?.failures ?? [])
+  const problems = release.failures
     .filter((one) => !results.some(({ suite }) => suite.name === one.suite))
     .map(({ suite }) => `${suite}: has an expected failure, but did not run`);
-  if (seen !== release?.tests)
-    problems.push(`saw ${seen} tests, but tools/released/releases.ts lists ${release?.tests ?? "none"}`);
+  if (seen !== release.tests)
+    problems.push(`saw ${seen} tests, but tools/released/releases.ts lists ${release.tests}`);
   return problems;
 }

@@ -2,7 +2,7 @@
  * Runs one outage under applications.
  *
  * `npm run test:released` copies this folder into a release's checkout. It may therefore use only those parts of the
- * simulator that every release since 0.6 has, or that tools/released/backports.ts adds.
+ * simulator that the last release has.
  */
 import type { StateMachine } from "../../../src/ports/consensus.ts";
 import { SimCluster } from "../cluster.ts";
@@ -74,7 +74,7 @@ function startCluster(outage: Outage, seed: number, log?: (line: string) => void
     },
   });
 
-  // Releases before 0.8 lack `hasTwoClusters`.
+  // These checkers assume one log.
   if (mayForkLog(outage)) {
     cluster.checkers.watch = (_host, machine): StateMachine => machine;
     cluster.checkers.becameLeader = (): void => undefined;
