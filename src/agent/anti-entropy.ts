@@ -27,7 +27,7 @@ import {
 } from "./catalog-comparison.ts";
 import { FirstSync, lastResults } from "./first-sync.ts";
 import { HiddenRows } from "./hidden-rows.ts";
-import { OlderServerFallback } from "./older-servers.ts";
+import { ConsulServerFallback } from "./consul-servers.ts";
 import { sameRecord } from "./same.ts";
 import { nodeAttempt } from "./sync-attempts.ts";
 import { SyncSender, type SyncSenderDeps } from "./sync-sender.ts";
@@ -63,7 +63,7 @@ interface Waiter {
 
 export class AntiEntropy {
   readonly #deps: AntiEntropyDeps;
-  readonly #fallback: OlderServerFallback;
+  readonly #fallback: ConsulServerFallback;
   readonly #sender: SyncSender;
   readonly #hidden: HiddenRows;
   #node: NodeFacts;
@@ -87,7 +87,7 @@ export class AntiEntropy {
 
   constructor(deps: AntiEntropyDeps) {
     this.#deps = deps;
-    this.#fallback = new OlderServerFallback({ rpc: deps.updates, log: deps.log });
+    this.#fallback = new ConsulServerFallback({ rpc: deps.updates, log: deps.log });
     this.#sender = new SyncSender(deps, {
       fallback: this.#fallback,
       node: () => this.#node,

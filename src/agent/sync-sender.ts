@@ -17,7 +17,7 @@ import type { NodeFacts } from "./catalog-comparison.ts";
 import { DeniedRows, type DeniedRowsDeps } from "./denied-rows.ts";
 import { deregisterRow } from "./deregister-row.ts";
 import { NewInstances } from "./new-instances.ts";
-import type { OlderServerFallback } from "./older-servers.ts";
+import type { ConsulServerFallback } from "./consul-servers.ts";
 import type { CheckRow, Row } from "./registry/local-state.ts";
 import { checkTokens } from "./registry/registration-token.ts";
 import {
@@ -46,7 +46,7 @@ export interface SyncSenderDeps extends DeniedRowsDeps {
 
 /** The sender's view of the `AntiEntropy` that runs it. */
 interface Owner {
-  readonly fallback: OlderServerFallback;
+  readonly fallback: ConsulServerFallback;
   /** Returns the current facts, which a change replaces. */
   node(): NodeFacts;
   isHalted(): boolean;

@@ -6,7 +6,7 @@ import type { RequestHeader } from "../wire/rpc/framing.ts";
 import type { RpcMethod } from "../wire/rpc/method.ts";
 import { asFollowUp, inNamespace } from "../wire/rpc/namespaces.ts";
 import { confineToDefault } from "./default-namespace.ts";
-import { callForOlderAgent } from "./older-agents.ts";
+import { callForConsulAgent } from "./consul-agents.ts";
 import type { RpcService } from "./service.ts";
 import { confirmTickets, type IssuedTickets } from "./tickets.ts";
 
@@ -50,7 +50,7 @@ export function callService(
 
   const replying =
     header.FeatureLevel < features.addedFields.level
-      ? callForOlderAgent(service, { method, request }, signal)
+      ? callForConsulAgent(service, { method, request }, signal)
       : service.call(method, request, signal);
   return replying.then((reply) => confineToDefault(method, reply));
 }

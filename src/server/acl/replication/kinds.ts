@@ -55,7 +55,7 @@ interface Replica {
   readonly consensus: GatedConsensus;
   readonly store: Scope;
   /** Set while one of its servers does not know the fields added after Consul 1.16. Copies then omit them. */
-  readonly hasOlderServer: boolean;
+  readonly hasConsulServer: boolean;
 }
 
 export type Write = (replica: Replica) => Promise<Refusal | undefined>;
@@ -181,10 +181,10 @@ export const roleReplication: ReplicatedKind = {
     // Their policies may be replicated later.
     return batches(AclRole, present(Roles)).map(
       (batch) =>
-        ({ consensus, store, hasOlderServer }) =>
+        ({ consensus, store, hasConsulServer }) =>
           proposeAcl(consensus, aclWrites.setRoles, {
             Roles: withNamesFreed(store, aclRoles, batch).map((role) =>
-              hasOlderServer ? { ...role, TemplatedPolicies: null } : role,
+              hasConsulServer ? { ...role, TemplatedPolicies: null } : role,
             ),
             AllowMissingLinks: true,
           }),
@@ -217,10 +217,10 @@ export const tokenReplicationKind: ReplicatedKind = {
     const how = { AllowMissingLinks: true, FromReplication: true };
     return batches(AclToken, present(Tokens)).map(
       (batch) =>
-        ({ consensus, hasOlderServer }) =>
+        ({ consensus, hasConsulServer }) =>
           proposeAcl(consensus, aclWrites.setTokens, {
             ...how,
-            Tokens: hasOlderServer
+            Tokens: hasConsulServer
               ? batch.map((token) => ({ ...token, Name: "", TemplatedPolicies: null }))
               : batch,
           }),

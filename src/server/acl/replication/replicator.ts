@@ -160,11 +160,11 @@ export class AclReplicator {
     const primary = namespacedRpc(this.#deps.primary, store.namespace);
     const consensus = consensusIn(context, store.namespace);
 
-    const hasOlderServer = !context.consensus.gate.has(features.addedValues);
+    const hasConsulServer = !context.consensus.gate.has(features.addedValues);
     const storable = (digests: readonly RowDigest[]): readonly RowDigest[] =>
       digests
         .filter(({ id }) => !held.has(id))
-        .map((digest) => (hasOlderServer ? { ...digest, added: "" } : digest));
+        .map((digest) => (hasConsulServer ? { ...digest, added: "" } : digest));
     const { deletions, updates } = differences(storable(kind.local(store)), storable(there.digests));
     const writes = updates.length === 0 ? [] : await kind.fetch(primary, request, updates);
 
@@ -173,7 +173,7 @@ export class AclReplicator {
     }
     for (const write of writes) {
       if (signal.aborted) break;
-      unlessRefused(await write({ consensus, store, hasOlderServer }));
+      unlessRefused(await write({ consensus, store, hasConsulServer }));
       if (writes.length > 1) await pause(clock, writeMs, signal);
     }
 

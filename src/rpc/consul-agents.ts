@@ -1,6 +1,6 @@
 /**
- * Withholds config entries and intentions from an agent that would drop one of their restrictions. Its proxies then
- * get no configuration, instead of one that admits too much.
+ * Withholds config entries and intentions from a Consul agent, if it would drop one of their restrictions. Its proxies
+ * then get no configuration, instead of one that admits too much.
  */
 import { quoteGo } from "../lib/go/quote.ts";
 import { configEntryGet, configEntryList, configEntryListAll } from "../wire/rpc/config-entry-methods.ts";
@@ -13,7 +13,7 @@ import { restrictionOf, restrictionOfPermissions } from "../wire/structs/config/
 type Query = typeof configEntryGet.request.zero;
 
 /** Calls a method that `carriesRestrictions`. Rejects with `RpcError` if the reply has one. */
-export async function callForOlderAgent(
+export async function callForConsulAgent(
   rpc: Rpc,
   { method, request }: { readonly method: RpcMethod<unknown, unknown>; readonly request: unknown },
   signal: AbortSignal,

@@ -55,7 +55,7 @@ test.each<[string, AnyMethod, unknown]>([
     { ...configEntryListAll.reply.zero, Entries: [guarded] },
   ],
   ['service-intentions "web" uses Contains', intentionMatch, matching({ Name: "x", Contains: "a" })],
-])("an older agent is told that %s", async (text, method, reply) => {
+])("a Consul agent is told that %s", async (text, method, reply) => {
   const { current, older } = await callers(method, reply);
   expect(await current()).toEqual(reply);
   expect(await rejection(older())).toThrow(text);
@@ -65,7 +65,7 @@ test.each<[string, AnyMethod, unknown]>([
   ["a route with retries", configEntryGet, found(plain)],
   ["a gateway without the guarded route", configEntryGet, found(gatewayOf("shop"))],
   ["an intention of Consul 1.16", intentionMatch, matching({ Name: "x", Exact: "a" })],
-])("an older agent reads %s", async (_name, method, reply) => {
+])("a Consul agent reads %s", async (_name, method, reply) => {
   expect(await (await callers(method, reply)).older()).toEqual(reply);
 });
 

@@ -1,5 +1,5 @@
 /**
- * Registers services while a server is too old for their named ports or their AI block.
+ * Registers services while a Consul server, which lacks named ports and the AI block, is in the cluster.
  *
  * Such a service enters the catalog without these fields, so that it stays discoverable at its default port and its
  * checks keep syncing. Each full sync offers the whole service again, which completes it once that server is gone.
@@ -14,7 +14,7 @@ import { catalogRegister } from "../wire/rpc/methods.ts";
 import { inNamespace } from "../wire/rpc/namespaces.ts";
 import type { RegisterRequest } from "../wire/structs/catalog.ts";
 
-export class OlderServerFallback {
+export class ConsulServerFallback {
   readonly #rpc: Rpc;
   readonly #log: Log;
   /** Registrations that were logged; a changed one is logged again. */
@@ -37,7 +37,7 @@ export class OlderServerFallback {
     }
   }
 
-  /** Logs if the catalog's copy of a synced service lacks the newer fields. An older leader drops them silently. */
+  /** Logs if the catalog's copy of a synced service lacks the newer fields. A Consul leader drops them silently. */
   compare(synced: NodeService, copy: NodeService): void {
     if (hasAddedFields(synced) && !hasAddedFields(copy)) this.#warn(synced, "a server dropped them");
   }
