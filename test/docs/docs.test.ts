@@ -215,9 +215,10 @@ test.each([
 });
 
 test("only this version's notes introduce Proconsul, and only a prerelease calls itself a candidate", () => {
-  expect(faultsOfNotes(read("CHANGELOG.md"), ownVersion)).toEqual([]);
+  const changelog = read("CHANGELOG.md").replace("## Unreleased", `## ${ownVersion} - `);
+  expect(faultsOfNotes(changelog, ownVersion)).toEqual([]);
 });
 
-test("the changelog has at most 25 kB: shorten the oldest release, as CONTRIBUTING.md says", () => {
+test("the changelog has at most 25 kB: remove the oldest release, as CONTRIBUTING.md says", () => {
   expect(Buffer.byteLength(read("CHANGELOG.md"))).toBeLessThanOrEqual(25_000);
 });

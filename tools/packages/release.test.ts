@@ -114,7 +114,9 @@ test.each(["1.0.0", "1.0.0 - soon"])("the notes need a date, which the heading %
 
 test("the lockfile, the chart and the changelog have the package's version", () => {
   checkVersion(root, version, `v${version}`);
-  expect(releaseNotes(readFileSync(join(root, "CHANGELOG.md"), "utf8"), version)).toContain("\n- ");
+  // Between releases, the notes are under "Unreleased", which `npm run release` refuses.
+  const changelog = readFileSync(join(root, "CHANGELOG.md"), "utf8");
+  expect(releaseNotes(changelog.replace("## Unreleased", `## ${version} - `), version)).toContain("\n- ");
   const stale = folderWith({
     "package-lock.json": '{ "version": "1.0.0" }',
     "deploy/helm/proconsul/Chart.yaml": "version: 0.9.0\n",
