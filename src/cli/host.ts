@@ -112,7 +112,7 @@ export interface RunningChild {
 
 /** Versions to report. */
 export interface CliBuild {
-  /** Proconsul version, such as "0.1.0". */
+  /** Proconsul version, such as "1.2.3". */
   readonly version: string;
   /** Compatible Consul version, such as "1.16.4". */
   readonly compatibleVersion: string;

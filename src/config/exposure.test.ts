@@ -34,11 +34,9 @@ test("reports the findings for a default server", () => {
   ]);
 });
 
-test("the key against path traversal works under its former name", () => {
-  const { config, warnings } = testLoad("-config-file f.json", {
-    "f.json": { http_config: { refuse_climbing_keys: false } },
-  });
-  expect({ rejects: config.http.rejectsKeyTraversal, warnings }).toEqual({ rejects: false, warnings: [] });
+test("the removed key refuse_climbing_keys is refused", () => {
+  const files = { "f.json": { http_config: { refuse_climbing_keys: false } } };
+  expect(() => testLoad("-config-file f.json", files)).toThrow("refuse_climbing_keys");
 });
 
 test("a hardened configuration has no findings", () => {

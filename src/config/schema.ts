@@ -10,7 +10,7 @@ import {
   serviceFields,
   type FieldType,
 } from "./keys/keys-definitions.ts";
-import { deprecatedKeys, renamedKeys } from "./keys/keys-deprecated.ts";
+import { deprecatedKeys } from "./keys/keys-deprecated.ts";
 import { allKeys } from "./keys/keys.ts";
 
 /** Schema of one value in a configuration file. */
@@ -130,13 +130,10 @@ export function buildFileSchema(): ObjectNode {
   for (const [path, type] of [...serviceFields, ...newerServiceFields]) {
     addField(builder.service, path, leafNode(type, builder));
   }
-  const root = objectNode();
+  // Consul accepts the former name of this key without a warning.
+  const root = objectNode({ aliases: { non_voting_server: "read_replica" } });
   for (const key of allKeys) addField(root, key.path, leafNode(key.type, builder));
   for (const [path, type] of deprecatedKeys) addField(root, path, leafNode(type, builder));
-  for (const [formerName, path] of renamedKeys) {
-    const dot = path.lastIndexOf(".");
-    (dot < 0 ? root : objectAt(root, path.slice(0, dot))).aliases[formerName] = path.slice(dot + 1);
-  }
   return root;
 }
 

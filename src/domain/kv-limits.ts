@@ -60,3 +60,6 @@ export const receiptsMax = 32_768;
 export const receiptsBytesMax = 16 * 1024 * 1024;
 /** Size of the results that one receipt stores. */
 export const receiptResultsBytesMax = 64 * 1024;
+
+/** Header of `GET /v1/status/coordination`. It is `all` if the agent knows that every server keeps receipts. */
+export const receiptsHeader = "X-Proconsul-Receipts";

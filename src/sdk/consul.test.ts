@@ -174,16 +174,14 @@ test("retries reads on transient errors, but no write that may have been applied
   expect(await consul.get("/v1/catalog/datacenters")).toEqual(["dc1"]);
   expect(await rejection(consul.put("/v1/kv/{key}", { key: "a", body: "1" }))).toThrow(
     expect.objectContaining({
-      kind: "leaderless",
       status: 500,
       text: "No cluster leader",
       code: "NO_LEADER",
       retryable: true,
-      mayPass: true,
     }),
   );
   expect(await rejection(consul.get("/v1/catalog/datacenters"))).toThrow(
-    expect.objectContaining({ kind: "denied", mayPass: false }),
+    expect.objectContaining({ code: "PERMISSION_DENIED", retryable: false }),
   );
   expect(requests).toHaveLength(5);
 });
@@ -191,7 +189,7 @@ test("retries reads on transient errors, but no write that may have been applied
 test("a call times out, or aborts with the caller's reason", async () => {
   const { consul } = consulWith([]);
   const late = consul.get("/v1/kv/{key}", { key: "a" }, { timeoutMs: 20 });
-  expect(await rejection(late)).toThrow(expect.objectContaining({ kind: "timeout" }));
+  expect(await rejection(late)).toThrow(expect.objectContaining({ code: "TIMEOUT" }));
   const caller = new AbortController();
   const given = consul.get("/v1/kv/{key}", { key: "a" }, { signal: caller.signal });
   caller.abort(new Error("enough"));
@@ -206,6 +204,31 @@ test("waiting for a lock can be aborted while the agent hangs", async () => {
   expect(await rejection(waiting)).toThrow("enough");
 });
 
+test.each([
+  ["onTrouble", "onError"],
+  ["restMs", "minIntervalMs"],
+])("watches and streams refuse the removed option %s", async (name, successor) => {
+  const { consul, asked: requests } = consulWith([]);
+  const options: object = { [name]: 1 };
+  const followers: AsyncIterable<unknown>[] = [
+    consul.watch("/v1/catalog/services", {}, options),
+    consul.kv.watch("a", options),
+    consul.stream(["kv:a"], options),
+  ];
+  for (const follower of followers) {
+    const first = follower[Symbol.asyncIterator]().next();
+    expect(await rejection(first)).toThrow(`unknown option "${name}"; use ${successor}`);
+  }
+  expect(requests).toEqual([]);
+});
+
+test("a delayed write sends nothing to Consul, which would take it for a plain one", async () => {
+  const { consul, asked: requests } = consulWith([failed(404, "")]);
+  const write = consul.put("/v1/kv/{key}", { key: "a", delay: "1m", body: "1" });
+  expect(await rejection(write)).toThrow(expect.objectContaining({ code: "NOT_SUPPORTED" }));
+  expect(requests).toEqual([expect.stringContaining("/v1/status/coordination")]);
+});
+
 test("a watch yields only changes, across failures and index resets", async () => {
   const { consul, asked: requests } = consulWith([
     json({ a: [] }, "7"),
@@ -216,16 +239,12 @@ test("a watch yields only changes, across failures and index resets", async () =
   ]);
   const troubles: string[] = [];
   const seen: string[] = [];
-  const watch = consul.watch(
-    "/v1/catalog/services",
-    {},
-    { onTrouble: ({ kind }) => void troubles.push(kind) },
-  );
+  const watch = consul.watch("/v1/catalog/services", {}, { onError: ({ code }) => void troubles.push(code) });
   for await (const services of watch) {
     seen.push(Object.keys(services).join());
     if (seen.length === 3) break;
   }
-  expect({ seen, troubles }).toEqual({ seen: ["a", "a,b", "a"], troubles: ["leaderless"] });
+  expect({ seen, troubles }).toEqual({ seen: ["a", "a,b", "a"], troubles: ["NO_LEADER"] });
   expect(requests.map((url) => /index=(\d+)/u.exec(url)?.[1])).toEqual([undefined, "7", "8", undefined, "9"]);
 });
 

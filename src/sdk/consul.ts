@@ -65,7 +65,7 @@ export class Consul implements AsyncDisposable {
   readonly #exchange: Exchange;
   /** The KV store, with text values: `await consul.kv.get("color")`. `kv.json()` and `kv.bytes()` have other values. */
   readonly kv: Kv<string>;
-  /** Drains and weight overrides of any instance. Needs Proconsul 0.5. */
+  /** Drains and weight overrides of any instance. Needs Proconsul. */
   readonly overrides: Overrides;
 
   /** Takes options or just the addresses. Throws `TypeError` for an invalid address. */

@@ -333,7 +333,7 @@ describe("errors", () => {
     const address = `127.0.0.1:${await freePortRun(1)}`;
     const error = await rejection(new Consul(address).kv.put("a", "1"));
     expect(error).toThrow(`kv.put a: ECONNREFUSED ${address}`);
-    expect(error).toThrow(expect.objectContaining({ code: "ECONNREFUSED", retryable: true, kind: "silent" }));
+    expect(error).toThrow(expect.objectContaining({ code: "ECONNREFUSED", retryable: true }));
   });
 
   test("name the holder of a lock, and the cause of its loss", async () => {

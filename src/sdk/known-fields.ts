@@ -10,3 +10,10 @@ export function checkFields(given: object, known: Readonly<Record<string, true>>
     throw new TypeError(`${prefix} "${unknown}"; use ${Object.keys(known).join(", ")}`);
   }
 }
+
+/** Throws `TypeError` for a removed option of watches and streams, which plain JavaScript would ignore. */
+export function refuseRemovedOptions(given: object): void {
+  for (const [name, successor] of Object.entries({ onTrouble: "onError", restMs: "minIntervalMs" })) {
+    if (name in given) throw new TypeError(`unknown option "${name}"; use ${successor}`);
+  }
+}

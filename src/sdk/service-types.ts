@@ -97,7 +97,7 @@ export interface Registration extends AsyncDisposable {
   readonly id: string;
   /**
    * Changes tags, metadata or weights atomically, and keeps the checks' state. Calls apply in order. Rejects with
-   * `NOT_SUPPORTED` on Consul and before Proconsul 0.5, and with `NOT_FOUND` while the instance is not registered.
+   * `NOT_SUPPORTED` on Consul, and with `NOT_FOUND` while the instance is not registered.
    * Also rejects if the servers refuse the service. The agent then keeps the update, and tries again.
    */
   update(

@@ -23,7 +23,7 @@ test(
     const first = await consul.lock("jobs/nightly", { value: "one", lockDelayMs: 0 });
     expect(await consul.get("/v1/kv/{key}", { key: "jobs/nightly", raw: true })).toBe("one");
     expect(await rejection(consul.lock("jobs/nightly", { waitMs: 50 }))).toThrow(
-      expect.objectContaining({ kind: "timeout" }),
+      expect.objectContaining({ code: "TIMEOUT" }),
     );
 
     const [entry] = (await consul.get("/v1/kv/{key}", { key: "jobs/nightly" })) ?? [];
@@ -35,7 +35,7 @@ test(
     // The fencing token increases even after the key is deleted.
     await consul.delete("/v1/kv/{key}", { key: "jobs/nightly" });
     for await (const term of consul.lead("jobs/nightly")) {
-      expect(term.fence).toBeGreaterThan(first.fence);
+      expect(term.fencingToken).toBeGreaterThan(first.fencingToken);
       break;
     }
     await using slot = await consul.semaphore("jobs/places", 1);
@@ -53,8 +53,8 @@ test(
     const { consul } = agent;
     const script = `
       import { Consul } from ${JSON.stringify(new URL("consul.ts", import.meta.url).href)};
-      for await (const { fence, signal } of new Consul("${agent.address}").lead("office", { lockDelayMs: 0 })) {
-        console.log(fence);
+      for await (const { fencingToken, signal } of new Consul("${agent.address}").lead("office", { lockDelayMs: 0 })) {
+        console.log(fencingToken);
         await new Promise((resolve) => signal.addEventListener("abort", resolve));
         console.log("lost");
         break;
@@ -66,8 +66,8 @@ test(
     const [entry] = (await consul.get("/v1/kv/{key}", { key: "office" })) ?? [];
     await consul.put("/v1/session/destroy/{id}", { id: entry?.Session ?? "" });
     const lost = once(sleeper.stdout, "data");
-    for await (const { fence } of consul.lead("office")) {
-      expect(fence).toBeGreaterThan(Number(first));
+    for await (const { fencingToken } of consul.lead("office")) {
+      expect(fencingToken).toBeGreaterThan(Number(first));
       sleeper.kill("SIGCONT");
       expect(String(await lost)).toBe("lost\n");
       break;

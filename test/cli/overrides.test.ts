@@ -157,5 +157,5 @@ test("the client library does not take Consul's empty 404 for success", async ()
     address: agent.httpUrl,
     fetch: async () => new Response(null, { status: 404 }),
   });
-  expect(await rejection(older.overrides.drain({ service: "db" }))).toThrow("Proconsul 0.5");
+  expect(await rejection(older.overrides.drain({ service: "db" }))).toThrow("must run Proconsul");
 });

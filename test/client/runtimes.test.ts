@@ -21,7 +21,7 @@ const slowMs = 180_000;
 const everything = [
   "blaß",
   null,
-  "missing",
+  "NOT_FOUND",
   "watched blaß",
   "watched red",
   "put",

@@ -125,7 +125,7 @@ describe.each([
         { timeout: slowMs },
       );
       expect(stdout.trim()).toBe(
-        '["blaß",null,"missing","watched blaß","watched red","put","ready",true,true,"TimeoutError",1,80]',
+        '["blaß",null,"NOT_FOUND","watched blaß","watched red","put","ready",true,true,"TimeoutError",1,80]',
       );
     },
     slowMs,

@@ -170,7 +170,7 @@ test(
     const text = await invite();
     const verified = await follower.cli("operator", "verify", `-token=${root}`);
     expect(verified).toMatchObject({ code: 0 });
-    const verdict = JSON.stringify(await api("GET", "operator/rollback?to=0.5"));
+    const verdict = JSON.stringify(await api("GET", "operator/rollback"));
     expect(verdict).toMatch(/S2 sets tls.internal_rpc.ca_key_file.*an invitation exists/u);
     const body = await (await fetch(`${follower.url}/v1/snapshot`, { headers })).bytes();
     expect((await follower.send("/v1/snapshot", { method: "PUT", headers, body })).status).toBe(200);

@@ -257,7 +257,7 @@ describe("the examples of the client's manual", () => {
       import { startAgent } from "proconsul/testing";
       export const leader: Promise<string> = new Consul().get("/v1/status/leader");
       export const start = (): Promise<{ readonly address: string }> => startAgent();
-      export const isMissing = (error: unknown): boolean => error instanceof ConsulError && error.kind === "missing";`,
+      export const isMissing = (error: unknown): boolean => error instanceof ConsulError && error.code === "NOT_FOUND";`,
       );
       const compiler = join(root, "node_modules/.bin/tsc");
       // With newer module settings, `require` would also find types meant only for `import`.

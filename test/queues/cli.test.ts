@@ -289,12 +289,11 @@ test.each([
   expect(stderr).toContain(message);
 });
 
-test("a delayed push sends nothing to an agent that would ignore the delay", async () => {
-  const { sent, stderr } = await runFake("queue push -delay=1m q x".split(" "), {
-    respond: ({ target }) => (target.startsWith("/v1/status/") ? { body: "true" } : { status: 404 }),
+test("a delayed push sends nothing to Consul, which would take it for a plain write", async () => {
+  const { sent, exit } = await runFake("queue push -delay=1m q x".split(" "), {
+    respond: () => ({ status: 404 }),
   });
-  expect(stderr).toContain("a delay requires the agent and all servers to run Proconsul 0.3");
-  expect(sent.filter(({ target }) => target.startsWith("/v1/kv/"))).toEqual([]);
+  expect([exit, sent.map(({ target }) => target)]).toEqual([1, ["/v1/status/coordination"]]);
 });
 
 test.each([
@@ -305,7 +304,7 @@ test.each([
   "retry -all q",
   "discard -all q",
   "run -follow -max-attempts=1 q true",
-])("queue %s asks an older agent for a current Proconsul", async (line) => {
+])("queue %s asks at a Consul agent for a current Proconsul", async (line) => {
   const { stderr } = await runFake(["queue", ...line.split(" ")], {
     respond: ({ target }) => (target.startsWith("/v1/status/") ? { body: "true" } : { status: 404 }),
   });

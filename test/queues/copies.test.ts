@@ -25,14 +25,11 @@ async function withheld(): Promise<unknown> {
   return entries.map(({ Item }) => Item).filter(({ State }) => State === "dead" || State === "delayed");
 }
 
-/** Acts as an agent that ignores `?items` and lacks the verb `restore`. */
-function startOlderAgent() {
+/** Acts as Consul, which lacks the verb `restore`. */
+function startConsulProxy() {
   const proxy = startTestProxy(address);
-  proxy.answer = ({ pathname, searchParams }) => {
-    if (pathname === "/v1/status/queue-restore") return new Response("", { status: 404 });
-    if (!searchParams.has("items")) return undefined;
-    return fetch(`${address}${pathname}?recurse`, { headers: { "Accept-Encoding": "identity" } });
-  };
+  proxy.answer = ({ pathname }) =>
+    pathname === "/v1/status/queue-restore" ? new Response("", { status: 404 }) : undefined;
   return proxy;
 }
 
@@ -52,22 +49,19 @@ beforeAll(async () => {
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 test(
-  "an export keeps the states, and an older agent counts what it leaves out",
+  "an export keeps the states, and an import into Consul needs -as-ready",
   async () => {
-    await using older = startOlderAgent();
+    await using consul = startConsulProxy();
     const { stdout: file } = await run(["kv", "export", "copied/"]);
-    const lossy = await run(["kv", "export", "copied/"], older.url);
-    expect(lossy.stderr).toContain("cannot export the state of 1 delayed item and 1 dead letter");
-    expect(lossy.code).toBe(1);
     await deleteAll();
-    const refused = await run(["kv", "import", file], older.url);
+    const refused = await run(["kv", "import", file], consul.url);
     expect(refused.stderr).toContain("1 delayed item and 1 dead letter, so nothing was imported");
     expect(await counts()).toMatchObject({ Ready: 0, Delayed: 0, Dead: 0 });
     await run(["kv", "import", file]);
     expect(await counts()).toMatchObject({ Ready: 1, Claimed: 0, Delayed: 1, Dead: 1 });
     expect(await withheld()).toEqual(saved);
     await deleteAll();
-    await run(["kv", "import", "-as-ready", file], older.url);
+    await run(["kv", "import", "-as-ready", file], consul.url);
     expect(await counts()).toMatchObject({ Ready: 3 });
   },
   slowMs,
@@ -76,10 +70,10 @@ test(
 test(
   "a partial restore keeps the states or counts the skipped items, and the history keeps them",
   async () => {
-    await using older = startOlderAgent();
+    await using consul = startConsulProxy();
     const restore = ["snapshot", "restore", "-prefix=copied/", "-yes", snapshot];
     await deleteAll();
-    expect(await run(restore, older.url)).toMatchObject({
+    expect(await run(restore, consul.url)).toMatchObject({
       code: 1,
       stderr: expect.stringContaining("Skipping 1 delayed item and 1 dead letter"),
     });

@@ -99,7 +99,7 @@ test(
     const { idempotencyKey } = (await counter.add(5).catch((error: unknown) => error)) as ConsulError;
     expect(await counter.add(5, { idempotencyKey })).toBe(5);
 
-    // Like an older agent, this one does not vouch for receipts.
+    // As beside a Consul server, this one does not vouch for receipts.
     const { answer } = proxy;
     proxy.answer = (url, request) =>
       url.pathname === "/v1/status/coordination"
@@ -154,10 +154,8 @@ test.each(["proxy", "client"] as const)(
 );
 
 test.each([
-  ["a current agent", "claim ack ack ack"],
-  ["an older agent", "claim ack claim ack claim ack"],
+  ["no fault", "claim ack ack ack"],
   ["a lost response", "claim ack ack ack ack"],
-  ["a lost response and then an older agent", "claim ack ack claim ack claim ack"],
 ])("with %s, a worker runs three jobs once by the requests %s", async (setting, expected) => {
   const name = `advance-${setting.replaceAll(" ", "-")}`;
   for (const job of [1, 2, 3]) await consul.queue(name).push(job);
@@ -167,7 +165,6 @@ test.each([
     if (verb !== undefined) requests.push(verb);
     if (verb !== "ack") return undefined;
     const isLost = setting.includes("lost") && requests.length === 2;
-    if (setting.includes("older") && !isLost) url.searchParams.delete("next");
     return fetch(proxy.target + url.pathname + url.search, { method: "PUT" }).then(
       async (reply) => new Response(await reply.text(), { status: isLost ? 502 : 200 }),
     );

@@ -9,7 +9,7 @@ export async function tour({ Consul, ConsulError }, options, prefix) {
   seen.push(await consul.get("/v1/kv/{key}", { key, raw: true }));
   seen.push(await consul.get("/v1/kv/{key}", { key: `${prefix}/none` }));
   await consul.get("/v1/agent/service/{id}", { id: "nobody" }).catch((error) => {
-    seen.push(error instanceof ConsulError && error.kind);
+    seen.push(error instanceof ConsulError && error.code);
   });
   for await (const color of consul.watch("/v1/kv/{key}", { key, raw: true })) {
     seen.push(`watched ${color}`);
@@ -23,7 +23,7 @@ export async function tour({ Consul, ConsulError }, options, prefix) {
   const lock = await consul.lock(`${prefix}/lock`);
   await lock.release();
   for await (const term of consul.lead(`${prefix}/leader`)) {
-    seen.push(term.fence > 0);
+    seen.push(term.fencingToken > 0);
     break;
   }
   const { body } = await consul.open("GET", "/v1/snapshot", {});

@@ -160,10 +160,6 @@ describeInBrowser("an agent with a past", () => {
     const page = await open("sessions/queues");
     await page.getByRole("row", { name: /jobs\/ 120 0 0 0 .* nobody unlimited attempts/u }).waitFor();
     await page.getByRole("row", { name: /mail\/ 59 1 0 0 .* mailer/u }).waitFor();
-    await page.route("**/v1/queue/status/**", (route) => route.fulfill({ status: 404 }), { times: 1 });
-    await page.getByText("too old to report").waitFor();
-    await page.getByRole("row", { name: "jobs/ 120 nobody" }).waitFor();
-    await page.getByRole("row", { name: "mail/ 60 mailer" }).waitFor();
     await page.getByRole("link", { name: "Leases" }).click();
     const before = await page
       .getByRole("row", { name: "passing 1h" })
@@ -248,7 +244,7 @@ describeInBrowser("an agent with a past", () => {
     expect(problems).toEqual([]);
   });
 
-  test("the metrics explain a slow request, a server that did not answer and an older agent", async () => {
+  test("the metrics explain a slow request, a server that did not answer and a Consul agent", async () => {
     const page = await open("more");
     const Phases = { RoomMs: 300, DiskMs: 2_200 };
     const json = {
@@ -284,7 +280,7 @@ describeInBrowser("an agent with a past", () => {
     await page.getByRole("button", { name: "Pause" }).click();
     await page.getByRole("button", { name: "Resume" }).waitFor();
     await page.getByRole("button", { name: "This agent" }).click();
-    await page.getByText("This view requires Proconsul 0.5").waitFor();
+    await page.getByText("This view requires Proconsul").waitFor();
     await page.getByRole("button", { name: "Pause" }).waitFor();
     await page.unrouteAll();
     expect(problems).toEqual([]);

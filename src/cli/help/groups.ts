@@ -104,7 +104,7 @@ With ACLs enabled, the token requires operator permissions.`,
 diagnose" first. Then stop the survivors, and use inspect, plan and apply in this order. Use salvage only if every
 copy of the log is damaged.`,
   },
-  "operator rollback": { tail: withArgs, about: "Prepares a return to Consul or an earlier release." },
+  "operator rollback": { tail: withArgs, about: "Prepares a return to Consul or the previous release." },
   "operator upgrade": { tail: withArgs, about: "Prepares an upgrade of the servers." },
   "operator usage": { tail: "<subcommand> [options] [args]", about: "Reports usage of the cluster." },
   peering: {

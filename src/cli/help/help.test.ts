@@ -60,7 +60,7 @@ test("a help page has the examples and own flags first, and one line for each co
   );
 });
 
-test.each(["", "kv", "kv put", "operator raft list-peers", "health floor"])(
+test.each(["", "kv", "kv put", "operator raft list-peers", "health min-healthy"])(
   "help %s equals -help",
   async (name) => {
     const words = name.split(" ").filter((word) => word !== "");

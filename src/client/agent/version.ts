@@ -6,7 +6,7 @@ import { pickOf } from "../json/derive.ts";
 
 const toVersion = pickOf(wireResponses.AgentVersion, { HumanVersion: true });
 
-/** Returns "Proconsul 0.3.0". Consul and earlier releases of Proconsul report only Consul's number: "1.16.4". */
+/** Returns "Proconsul 1.2.3", or for Consul only its number: "1.16.4". */
 export async function agentVersion(client: HttpClient, options: ReadOptions = {}): Promise<string> {
   const { value } = await readWithHeaders(client, apiRoute("GET /v1/agent/version"), {
     ...options,

@@ -27,7 +27,6 @@ test.each(testSeeds(3))("names and values never change the traits of any route (
         return {
           ...traitsOf(method, { path: path.replaceAll(/\{\w+\}/gu, text), query }),
           path,
-          variable: "",
         };
       };
       expect(traitsWith(() => nameOf(rng))).toEqual(traitsWith(() => "a"));
@@ -38,10 +37,10 @@ test.each(testSeeds(3))("names and values never change the traits of any route (
 test("every route has its own declaration, and is keyed exactly if it accepts a key", () => {
   for (const { method, path, operation } of entries) {
     const name = `${method} ${path}`;
-    const { repeat, receipts, acceptsKey } = traitsOf(method, { path, query: {} });
+    const { repeat, acceptsKey } = traitsOf(method, { path, query: {} });
     const declared = routeTraits[name]?.repeat ?? (method === "GET" ? "safe" : "never");
     const isKeyed = "idempotency-key" in (operation.query ?? {});
-    expect([name, repeat, acceptsKey, receipts !== undefined]).toEqual([name, declared, isKeyed, isKeyed]);
+    expect([name, repeat, acceptsKey]).toEqual([name, declared, isKeyed]);
   }
 });
 
@@ -55,11 +54,9 @@ test("a declaration has one trailing variable at most, and covers no other route
 });
 
 test.each<[string, object]>([
-  ["PUT /v1/kv/a dc ttl", { repeat: "keyed", receipts: "all", features: ["proconsul"] }],
-  [
-    "PUT /v1/kv/a delay sequence",
-    { receipts: "partial", features: ["coordination", "delays"], variable: "a" },
-  ],
+  ["PUT /v1/kv/a dc ttl", { repeat: "keyed", features: ["proconsul"] }],
+  ["PUT /v1/kv/a delay sequence", { features: ["coordination", "coordination"] }],
+  ["PUT /v1/kv/a delay", { features: ["coordination"] }],
   ["PUT /v1/kv/a acquire cas", { repeat: "never" }],
   ["PUT /v1/kv/a queue acquire wait", { repeat: "safe", waitsFor: "lock" }],
   ["PUT /v1/kv/a renew", { repeat: "safe", isRenewal: true }],

@@ -1,4 +1,4 @@
-/** The heaviest callers and the slow requests. Requires Proconsul 0.5. */
+/** The heaviest callers and the slow requests. */
 import * as wireLoad from "../../wire/load/structs.ts";
 import type { HttpClient, Reading, ReadOptions } from "../http/http-client.ts";
 import { read } from "../http/indexed-read.ts";

@@ -36,7 +36,7 @@ export async function probeCoordination(
   };
 }
 
-/** Must precede a write that uses the API, because an older agent would overwrite the key instead. */
+/** Must precede a write that uses the API, because Consul would overwrite the key instead. */
 export async function requireCoordination(
   client: HttpClient,
   options: Pick<ReadOptions, "signal"> = {},

@@ -85,7 +85,7 @@ export type Phase = "working" | "stopping" | "halting";
 
 /** Claims that idle slots send at once while the queue has a backlog. Only one of them waits for an item. */
 export const claimsMax = 8;
-/** Time without an `advance` after one that did not claim, as beside an older agent or server. */
+/** Time without an `advance` after one that did not claim, as beside a Consul server. */
 export const advancePauseMs = 60_000;
 /** Time for which a report is repeated after a stop. The first outlasts a restart of the agent. */
 export const patienceMs: Readonly<Record<Phase, number>> = {

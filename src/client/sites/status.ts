@@ -25,7 +25,7 @@ import type { Site } from "./site.ts";
 
 export type Fact<Value> =
   | { readonly kind: "known"; readonly value: Value }
-  /** The site lacks the feature: it runs Consul or an earlier release. */
+  /** The site lacks the feature: it runs Consul. */
   | { readonly kind: "unsupported" }
   | { readonly kind: "unknown"; readonly reason: string };
 

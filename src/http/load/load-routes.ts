@@ -46,7 +46,7 @@ async function ofServers(request: RoutedRequest, context: HttpContext): Promise<
     },
   );
   if ((Reports ?? []).length === 0) {
-    throw new HttpError(501, "The servers do not report their load: they run Consul or an earlier release");
+    throw new HttpError(501, "The servers do not report their load: they run Consul");
   }
   return jsonResponse(request, renderJson(LoadReport, mergeReports(Reports ?? [], view)));
 }

@@ -333,8 +333,7 @@ describe("refusals", () => {
   });
 
   test.each([
-    ["7", undefined],
-    ["10", "partial"],
+    ["10", undefined],
     ["11", "all"],
   ])("with a server of level %s, the receipts are %s", async (level, coverage) => {
     const world = await World.open();

@@ -130,7 +130,7 @@ test("an older server prevents the command, and the command an older server", as
   expect(keysIn(await world.text("PUT txn", ops("set /k", "set default/l")))).toBe("default/k default/l");
   world.members.pop();
   await world.text("PUT txn", ops("set a/k", "set b/k"));
-  expect(await world.text("GET operator/rollback?to=0.2")).toContain("cross-namespace commands");
+  expect(await world.text("GET operator/rollback")).toContain("cross-namespace commands");
 });
 
 test("a server without the methods serves only one namespace", async () => {

@@ -210,7 +210,7 @@ describe("dead letters", () => {
 
   test("keep older servers out, like the settings", async () => {
     const world = await withDeadLetters(1);
-    const obstacles = (): Promise<string> => world.text("GET operator/rollback?to=0.2");
+    const obstacles = (): Promise<string> => world.text("GET operator/rollback");
     expect(await obstacles()).toContain("a queue has settings");
     await world.text("DELETE queue/settings/q/");
     expect(await obstacles()).toContain("a queue has delayed items or dead letters");

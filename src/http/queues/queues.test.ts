@@ -68,7 +68,7 @@ describe("an imported queue", () => {
     }
     expect(keys).toEqual([...new Set(keys)].sort());
     expect(await push(world, "", "other/")).toStartWith("other/0000000000");
-    expect(await world.text("GET operator/rollback?to=0.2")).toContain("imported-queue commands");
+    expect(await world.text("GET operator/rollback")).toContain("imported-queue commands");
   });
 
   test("is numbered as an older server does, while there is one", async () => {

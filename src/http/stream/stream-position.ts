@@ -2,7 +2,7 @@
  * A stream subscriber's position: a Raft index, its epoch, and the last user event that it received.
  *
  * User events arrive by gossip and have no index. The string form is `42~EPOCH~EVENT-ID`, where the last two parts are
- * optional; `0` is the start. Agents of release 0.1 accept `42~EPOCH` too, as an unknown event.
+ * optional; `0` is the start.
  */
 
 export interface StreamPosition {

@@ -1,8 +1,11 @@
-/** Reduces a version such as `v1.0.0-rc.1` to its key in `releaseLevels`. Returns other text unchanged. */
+/** Reduces a version such as `v1.2.3-full` to its key in `releaseLevels`. Returns other text unchanged. */
 export function releaseOf(version: string): string {
-  // The feature level rose within 1.0, whose short name stands for the first four candidates.
-  if (/^v?1\.0\.\d+(?!-rc\.[1-4](?!\d))(?:[-+][\w.+-]+)?$/u.test(version)) return "1.0.0-rc.5";
-  const release = /^v?(\d+\.\d+)(?:\.\d+)?(?:[-+][\w.+-]+)?$/u.exec(version)?.[1] ?? version;
+  const [, minor, candidate] = /^v?(\d+\.\d+)(?:\.\d+)?(-rc\.\d+)?(?:[-+][\w.+-]+)?$/u.exec(version) ?? [];
   // `version` prints Consul's version, too.
-  return release === "1.16" ? "consul" : release;
+  if (minor === "1.16") return "consul";
+  if (minor !== "1.0") return minor ?? version;
+
+  // The feature level rose within 1.0. The last release's CLI sends its own version in the short form.
+  if (version === "1.0") return "1.0.0-rc.4";
+  return /^-rc\.[1-4]$/u.test(candidate ?? "") ? `1.0.0${candidate}` : "1.0.0-rc.5";
 }

@@ -18,6 +18,9 @@ test("failed servers are remembered over restarts, until retry_join changes", as
   };
   await start("10.0.0.1", [server("10.0.0.1", "left"), server("10.0.0.2", "failed")]);
   expect(await start("10.0.0.1")).toEqual(["10.0.0.2:8301"]);
+  expect(text).not.toContain("10.0.0.1");
+  text = '["10.0.0.1"]\n10.0.0.3:8301';
+  expect(await start("10.0.0.1")).toEqual(["10.0.0.3:8301"]);
   await start("10.9.0.1", [server("10.0.0.2", "alive")]);
   expect(await start("10.9.0.1")).toEqual([]);
 });

@@ -36,7 +36,7 @@ export async function trackKnownServers({ config, lan, file, log }: KnownServers
 
   const { retryLan, rejoinAfterLeave } = config.join;
   const remembers = rejoinAfterLeave && retryLan.length > 0;
-  // Cloud queries may hold secrets. Version 0.6 accepts the addresses only after the plain list.
+  // Cloud queries may hold secrets, so the header is a hash. A stored file may have the plain list.
   const list = JSON.stringify(retryLan);
   const hash = JSON.stringify(fnv64(new TextEncoder().encode(list)));
 
@@ -47,7 +47,7 @@ export async function trackKnownServers({ config, lan, file, log }: KnownServers
 
   const write = (): void => {
     isRecorded = true;
-    file?.write([remembers ? list : hash, ...known].join("\n")).catch(warn);
+    file?.write([hash, ...known].join("\n")).catch(warn);
   };
 
   const record = (): void => {

@@ -1,4 +1,4 @@
-/** The settings of the node file that yield to the user's files. They use only keys that 0.6 reads. */
+/** The settings of the node file that yield to the user's files. */
 import { join } from "node:path";
 import type { SettingTree } from "../../config/settings.ts";
 import { NetworkError } from "../../lib/errors/network-error.ts";

@@ -304,7 +304,7 @@ async function converge(machine: Machine, options: InitOptions): Promise<boolean
   const isInterrupted =
     isOwn &&
     progress?.completedBy === "" &&
-    // A record of 0.6 may also be that of a rebuild or a join, so it justifies no new log.
+    // A record without `startedBy` may also be that of a rebuild or a join, so it justifies no new log.
     (progress.startedBy === "init" || (progress.startedBy === "" && log.kind === "usable")) &&
     previous.strings("retry_join").length === 0;
 

@@ -39,6 +39,26 @@ test.each<[string, Parameters<typeof open>[0], string]>([
   expect((Findings ?? []).map(({ Kind }) => Kind).join()).toBe(kinds);
 });
 
+test("a warning counts the live members below level 15, and names those that the caller may read", async () => {
+  const member = (name: string, tags: object, status = "alive") => ({ name, tags, status });
+  const members = [
+    member("consul", {}),
+    member("last", { ft_proconsul: "15" }),
+    member("gone", { ft_proconsul: "14" }, "left"),
+    member("old", { ft_proconsul: "14" }),
+    member("hidden", { ft_proconsul: "4" }),
+  ];
+  const pools = { lan: { members: () => members } };
+  const { agent, core } = await open({ survey: { Status: "passing" }, more: { pools } });
+  const readable = async (names: readonly string[]) => names.filter((name) => name !== "hidden");
+  expect(await withOwnFindings(agent, core).diagnose(readable)).toMatchObject({
+    Status: "warning",
+    Findings: [
+      { Kind: "unsupported-release", Fact: expect.stringMatching(/^2 members .*: old and 1 more\.$/u) },
+    ],
+  });
+});
+
 test.each([
   [aclNotFound.text, 1],
   ["No cluster leader", 0],

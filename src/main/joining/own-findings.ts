@@ -17,6 +17,7 @@ import { pause } from "../../lib/async/pause.ts";
 import { finding } from "../../server/quorum/finding.ts";
 import { findOverruledFailures } from "../../server/quorum/overruled-failures.ts";
 import type { NodeFilter, QuorumService } from "../../server/quorum/server-quorum.ts";
+import { findUnsupportedReleases } from "../../server/quorum/unsupported-releases.ts";
 import { aclTokenRead } from "../../wire/rpc/acl-methods.ts";
 import type { QuorumDiagnosis, QuorumFinding } from "../../wire/structs/quorum.ts";
 import type { AgentCore } from "../agent-core.ts";
@@ -64,6 +65,7 @@ async function diagnose(agent: Agent, core: AgentCore, readable?: NodeFilter): P
   const { joinProblems, nameConflict, isShutDown } = core.pools.lan;
   const overruled = await findOverruledFailures(surveyed.Servers ?? [], core.pools.lan.members(), readable);
   let diagnosis = withFinding(surveyed, overruled);
+  diagnosis = withFinding(diagnosis, await findUnsupportedReleases(core.pools.lan.members(), readable));
 
   if (
     nameConflict !== undefined &&

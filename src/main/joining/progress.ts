@@ -14,7 +14,7 @@ export interface Progress {
   readonly machineKey: string;
   /** "init" or the invitation's ID, once only the agent's start remains. */
   readonly completedBy: string;
-  /** "init" for a cluster's first `init`, "join" or "rebuild"; "" in the files of 0.6. */
+  /** "init" for a cluster's first `init`, "join" or "rebuild"; "" if the file lacks it. */
   readonly startedBy: string;
   /** The inviting cluster's ID at the last join; "" if unknown. */
   readonly clusterId: string;

@@ -88,7 +88,7 @@ function previousAddresses(
     : [];
 }
 
-/** Returns the addresses, and the comment that records their origin. That of an address from 0.6 is unknown. */
+/** Returns the addresses, and the comment that records their origin. A stored address may lack it. */
 function chooseAddresses(
   machine: Machine,
   plan: NodePlan,

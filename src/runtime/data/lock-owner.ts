@@ -12,10 +12,7 @@ const ticksPerSecond = 100;
 /** Tolerance for comparing the process's start time with the lock file's mtime. */
 const slackSeconds = 5;
 
-/**
- * Returns this process's lock file content: its PID, its start on Linux, and its start on macOS. The last has its own
- * line, because agents up to 0.7 on macOS take over a lock whose second line is not empty.
- */
+/** Returns this process's lock file content: a line each for its PID, its start on Linux, and its start on macOS. */
 export function ownerText(): string {
   return `${process.pid}\n${processStartId(process.pid) ?? ""}\n${findOnMac(process.pid)?.started ?? ""}`;
 }

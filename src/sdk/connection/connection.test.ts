@@ -165,7 +165,7 @@ test("verifies the agent's certificate, and presents its own", async () => {
   expect(await put({ ca, certFile, keyFile, serverName: "server.dc1.consul" })).toBe(true);
   expect(await put({ certFile, keyFile, verify: false })).toBe(true);
   for (const tls of [{ caFile }, { certFile, keyFile }, { caFile, certFile, keyFile, serverName: "other" }]) {
-    expect(await rejection(put(tls))).toThrow(expect.objectContaining({ kind: "silent" }));
+    expect(await rejection(put(tls))).toThrow(expect.objectContaining({ code: "NETWORK_ERROR" }));
   }
   expect(await rejection(put({ caFile: keyFile }))).toThrow("Error loading CA File");
   setVariable("CONSUL_CACERT", caFile);

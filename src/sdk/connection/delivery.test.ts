@@ -103,13 +103,13 @@ test.each([
   expect([code, retryable, idempotencyKey] as unknown[]).toEqual(["ECONNRESET", true, ...keys()]);
 });
 
-test("a plain write or a deletion with a key needs receipts for all writes", async () => {
-  for (const [receipts, count] of [
-    ["partial", 1],
-    ["all", 2],
+test("a plain write or a deletion with a key is repeated only where receipts are kept", async () => {
+  for (const [probe, count] of [
+    [{}, 1],
+    [all, 2],
   ] as const) {
-    const put = scripted([{ receipts }], ["lost", [200, "true"]]);
-    const deletion = scripted([{ receipts }], ["lost", [200, "true"]]);
+    const put = scripted([probe], ["lost", [200, "true"]]);
+    const deletion = scripted([probe], ["lost", [200, "true"]]);
     await failure(put.consul.kv.put("a", "1", { idempotencyKey: "k" }));
     await failure(deletion.consul.kv.delete("a", { idempotencyKey: "k" }));
     expect([put.sent.length, deletion.sent.length]).toEqual([count, count]);

@@ -36,7 +36,7 @@ export function openOverrides(exchange: Exchange): Overrides {
     const { value } = await exchange.request(call, { ...scopedTo(target, options), ...local });
     // Consul without its UI responds with an empty 404.
     if (value === undefined) {
-      throw new ConsulError("overrides: the agent must run Proconsul 0.5 or newer", {
+      throw new ConsulError("overrides: the agent must run Proconsul", {
         code: "NOT_SUPPORTED",
       });
     }

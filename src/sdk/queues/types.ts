@@ -123,7 +123,7 @@ export interface QueueConfig {
   readonly maxAttempts: number;
   /**
    * Claims that may end with their session without using an attempt. One more makes the item a dead letter. The
-   * default, 0, counts each as a failed attempt. An agent or a server of Proconsul 0.3 causes `NOT_SUPPORTED`.
+   * default, 0, counts each as a failed attempt.
    */
   readonly maxStalls: number;
   /** Delay after the first failed attempt. It doubles with each further one. Defaults to 1 s. */

@@ -242,7 +242,7 @@ export class DataVerifier implements Disposable {
     const { clock, store, call } = this.#deps;
     if (server === undefined) throw new RpcError("it is not alive in gossip");
     if (featureLevelOf(server.member) < features.checksums.level) {
-      throw new RpcError("it runs Consul or an older release");
+      throw new RpcError("it runs Consul");
     }
     const request = { StateIndex: stateIndex, Token: serverSecret(store) };
     const reply = await withTimeout(clock, timeoutMs, () =>

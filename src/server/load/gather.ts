@@ -28,7 +28,7 @@ export async function gatherLoad(
     const fail = (text: string): void =>
       void missing.push(AgentLoad.make({ Name: member.name, Error: text }));
     if (!(Number(member.tags[proconsulFeatureTag]) >= features.load.level)) {
-      return fail("runs Consul or an earlier release");
+      return fail("runs Consul");
     }
     try {
       const { Reports } = await withTimeout(deps.clock, loadTimeoutMs, () => deps.call(info, call));

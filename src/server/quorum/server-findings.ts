@@ -379,7 +379,7 @@ function partialFindings({ responding }: ClusterFacts): readonly QuorumFinding[]
   if (partial.length === 0) return [];
   return [
     finding("info", "partial", {
-      fact: `Term, vote, suffrage, disk, connectivity and pending stops are unknown for the servers that run Consul or an older Proconsul: ${namesOf(partial)}.`,
+      fact: `Term, vote, suffrage, disk, connectivity and pending stops are unknown for the servers that run Consul: ${namesOf(partial)}.`,
     }),
   ];
 }

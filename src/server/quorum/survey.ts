@@ -1,8 +1,8 @@
 /**
  * Asks every known server for its view of the cluster. Needs no leader, and runs on client agents too.
  *
- * Servers are discovered through gossip and through the Raft configurations that they report. Consul and earlier
- * releases lack `Status.Report`, so their reports are assembled from the other status RPCs and marked as partial.
+ * Servers are discovered through gossip and through the Raft configurations that they report. Consul lacks
+ * `Status.Report`, so its reports are assembled from the other status RPCs and marked as partial.
  */
 import { makingCallPrefix } from "../../domain/errors/code.ts";
 import * as codes from "../../domain/errors/codes.ts";

@@ -49,7 +49,7 @@ export function recordExclusions(mirror: MirrorMapping): readonly ByteString[] {
   return Prefix === "" || TargetPrefix === "" ? [(Prefix + recordsRoot) as ByteString] : [];
 }
 
-/** Returns all prefixes of source keys that are not copied. A row from 0.3 lacks those of the records. */
+/** Returns all prefixes of source keys that are not copied. A stored row may lack those of the records. */
 export function exclusionsOf(mirror: MirrorMapping): readonly ByteString[] {
   return [...new Set([...(mirror.Exclude ?? []), ...recordExclusions(mirror)])];
 }

@@ -186,12 +186,10 @@ export const operatorApi = area(
     "/v1/operator/rollback": {
       GET: rpc(operatorCheckRollback, {
         summary:
-          "Checks whether a server of Consul 1.16 or an earlier release could join now. A Proconsul extension.",
+          "Checks whether a server of Consul 1.16 or the previous release could join now. A Proconsul extension.",
         query: {
           ...datacenter,
-          to: text(
-            "Release to go back to: `consul` (the default), or a version such as `0.9` or `v1.0.0-rc.4`. `1.0` stands for the first four release candidates.",
-          ),
+          to: text("Release to go back to: `consul` (the default), or a version such as `1.0.0-rc.4`."),
         },
         request: { To: "?to" },
         response: RollbackVerdict,

@@ -30,7 +30,7 @@ export async function probeLoadViews(
       const isDenied = problemOf(error)?.kind === "denied";
       if (!isDenied && !isUnsupported(error)) continue;
       usable.delete(view);
-      const reason = isDenied ? error.message : "It requires Proconsul 0.5 or later.";
+      const reason = isDenied ? error.message : "It requires Proconsul.";
       if (isDenied || isNamed) warn(`[WARN] Unable to capture ${view.file}. ${reason}`);
     }
   }

@@ -32,7 +32,7 @@ export async function fetchLoad(
   }
 }
 
-/** Reports whether the agent, or each of the servers, is Consul or an older release. */
+/** Reports whether the agent, or each of the servers, is Consul. */
 export function isUnsupported(error: unknown): boolean {
   const kind = problemOf(error)?.kind;
   return kind === "absent" || kind === "missing";

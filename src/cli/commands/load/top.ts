@@ -84,8 +84,8 @@ function parseSelector({ by, slow, local, limit, datacenter }: Context["flags"])
 function explainFailure(reason: string, error: ProconsulError): string {
   if (!isUnsupported(error)) return `Error reading the load: ${reason}`;
   return error instanceof StatusError && error.status === 501
-    ? "The servers do not record their load: top requires Proconsul 0.5 or later. Use -local for this agent's clients."
-    : "This agent does not record its load: top requires Proconsul 0.5 or later. Select such an agent with -http-addr.";
+    ? "The servers do not record their load: top requires Proconsul. Use -local for this agent's clients."
+    : "This agent does not record its load: top requires Proconsul. Select a Proconsul agent with -http-addr.";
 }
 
 function linesOf(

@@ -100,7 +100,6 @@ function checkExclusions({ flags: { exclude } }: Context, prefix: string): void 
 async function applyFlags(context: Context, Name: string, stored: Settings): Promise<MirrorDefinition> {
   const { flags: given } = context;
   const from = given.from.flatMap((list) => list.split(",")).map((address) => address.trim());
-  // Servers of 0.3 take only "" for all keys.
   const Prefix = given.prefix === "/" ? "" : (given.prefix ?? stored.Prefix);
   checkExclusions(context, Prefix);
 

@@ -22,7 +22,7 @@ test("a yes for Consul names the precautions, on stderr beside JSON", async () =
 
 test.each([
   { isPossible: false, to: "consul", code: 2 },
-  { isPossible: true, to: "0.9", code: 0 },
+  { isPossible: true, to: "1.0.0-rc.4", code: 0 },
 ])("exit code $code for $to comes without them", async ({ isPossible, to, code }) => {
   const { exit, stdout, stderr } = await check(isPossible, `-to=${to}`);
   expect([exit, stderr]).toEqual([code, ""]);

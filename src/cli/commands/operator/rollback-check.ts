@@ -21,18 +21,18 @@ function precautionsFor(target: string): readonly string[] {
 
 export const rollbackCheckCommand = defineCommand({
   usage: "operator rollback check [options]",
-  about: `Checks whether a server that runs Consul 1.16 or an earlier release could join now, and lists the obstacles.
+  about: `Checks whether a server that runs Consul 1.16 or the previous release could join now, and lists the obstacles.
 
     $ {program} operator rollback check -to=consul
 
 If the logs hold commands that the older server cannot replay, the check also asks the servers to compact
 them. Repeat it until it finds no obstacle. A yes comes with the precautions that the check cannot
-verify, and names the histories that an earlier release discards. With -format=json, they go to stderr.`,
+verify, and names the histories that the previous release discards. With -format=json, they go to stderr.`,
   exitCodes: { 0: "it could join", 1: "the leader could not be queried", 2: "there are obstacles" },
   flags: {
     ...clientFlags,
     format: formatFlag,
-    to: stringFlag("Release to go back to: consul, or a version such as 0.9 or v1.0.0-rc.4.", {
+    to: stringFlag("Release to go back to: consul, or a version such as 1.0.0-rc.4.", {
       initial: "consul",
     }),
   },
@@ -41,7 +41,6 @@ verify, and names the histories that an earlier release discards. With -format=j
     const { flags, out, err, inline } = context;
     const isJson = isJsonWanted(flags);
     const client = await connect(context);
-    // A leader of an earlier release accepts only the short form.
     const target = releaseOf(flags.to);
     const verdict = await orFail(
       checkRollback(client, target),

@@ -38,5 +38,5 @@ test.each([
   [500, false],
 ])("status %d suggests an upgrade: %p", async (status, hasHint) => {
   const { stderr } = await runFake(["operator", "verify"], { respond: () => ({ status, body: "" }) });
-  expect(stderr.includes("newer than 0.3")).toBe(hasHint);
+  expect(stderr.includes("must run Proconsul")).toBe(hasHint);
 });

@@ -11,8 +11,8 @@ type Comparison = Verification["Servers"][number];
 const exitCodes: Readonly<Record<string, number>> = { passing: 0, warning: 2, critical: 3 };
 
 function explainFailure(reason: string, error: Error): string {
-  const isTooOld = error instanceof StatusError && (error.status === 404 || error.status === 501);
-  const hint = isTooOld ? "\nThe agent and the leader must run a Proconsul that is newer than 0.3." : "";
+  const isConsul = error instanceof StatusError && (error.status === 404 || error.status === 501);
+  const hint = isConsul ? "\nThe agent and the leader must run Proconsul." : "";
   return `Error verifying the servers: ${reason}${hint}`;
 }
 

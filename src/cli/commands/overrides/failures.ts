@@ -20,8 +20,8 @@ export function failureText(error: ProconsulError): string {
   if (!(error instanceof StatusError)) return error.message;
   if (isUnsupported(error)) {
     const cause = error.status === 404 ? "this agent runs" : "a server runs";
-    return `${cause} Consul or an earlier Proconsul.
-Drains and weight overrides require Proconsul 0.5 or newer on the agent and all servers.
+    return `${cause} Consul.
+Drains and weight overrides require Proconsul on the agent and all servers.
 To take an instance out of traffic, you can also run "maint -enable -service=ID" against its own agent.`;
   }
   const text = printable(originalText(error.body)) || error.message;

@@ -17,14 +17,14 @@ test.each<[string, FakeReply, number, string]>([
   ["-id=web -datacenter=dc2 -clear-tags", {}, 1, "-datacenter requires -lease"],
   ["-id=web -clear-tags", replyWith({ FromFile: true }), 0, "A reload or restart undoes"],
   ["-id=web -meta=a=b", replyWith({ SyncError: "denied" }), 1, "the servers refused it: denied"],
-  ["-id=web -weight=5", { status: 404, body: "Invalid URL path" }, 1, "requires Proconsul 0.5"],
+  ["-id=web -weight=5", { status: 404, body: "Invalid URL path" }, 1, "requires Proconsul on"],
   ["-id=web -warning-weight=0", { status: 404, body: "Unknown service ID" }, 1, "on the instance's agent"],
   ["-lease=web -weight=5", {}, 1, '-lease must be NODE/SERVICE-ID, not "web"'],
   ["-lease=/web -weight=5", {}, 1, "-lease must be NODE/SERVICE-ID"],
   ["-lease=n1/ -weight=5", {}, 1, "-lease must be NODE/SERVICE-ID"],
   ["-lease=../web -weight=5", {}, 1, "-lease must be NODE/SERVICE-ID"],
   ["-lease=n1/a/b -weight=5", { status: 404, body: 'Unknown lease "n1/a/b"' }, 1, "no lease has this ID"],
-  ["-lease=n1/web -weight=5", { status: 404, body: "" }, 1, "requires Proconsul 0.5"],
+  ["-lease=n1/web -weight=5", { status: 404, body: "" }, 1, "requires Proconsul on"],
 ])("services update %s", async (...[flags, reply, code, message]) => {
   const { exit, stderr } = await runFake(["services", "update", ...flags.split(" ")], {
     respond: () => reply,

@@ -66,7 +66,7 @@ function failureText(reason: string, error: unknown, isLease: boolean): string {
   if (isUnsupported(error) || problemOf(error)?.kind === "absent") {
     const where = isLease ? "the agent and the servers" : "the agent";
     return `${reason}
-An update requires Proconsul 0.5 or later on ${where}. Register the whole service again instead.`;
+An update requires Proconsul on ${where}. Register the whole service again instead.`;
   }
   if (problemOf(error)?.kind !== "missing") return reason;
   if (!isLease) {
@@ -102,7 +102,7 @@ async function overrideWarning(client: HttpClient, updated: UpdatedService): Pro
   } catch (error) {
     const problem = problemOf(error);
     if (problem === undefined) throw error;
-    // Older servers have no overrides.
+    // Consul's servers have no overrides.
     if (problem.kind === "absent") return undefined;
     return `Warning: cannot tell whether an override hides the weight: ${messageOf(error)}`;
   }

@@ -178,7 +178,7 @@ partition.`,
     if (skipped !== "") context.out(`Skipped records of unknown types: ${skipped}`);
     if (raise === undefined && (raiseIndexBy ?? 0) > 0) {
       throw new CommandFailure(
-        "Error: the snapshot is restored, but the agent or the leader runs an older release, which ignores -raise-index-by",
+        "Error: the snapshot is restored, but the agent or the leader runs Consul, which ignores -raise-index-by",
       );
     }
     return 0;

@@ -55,7 +55,7 @@ export function sizeOfSource({ files }: SyncSource): number {
 export function rolloutId({ prefix, prune, pruneAlso, files, exclusions = [] }: SyncSource): string {
   const sorted = [...files].sort(([a], [b]) => (a < b ? -1 : 1));
   const patterns = [...new Set(exclusions.map(({ pattern }) => pattern))].sort();
-  // Without exclusions, the ID equals that of 0.3.
+  // Stored records hold this ID, so its form must not change.
   const options = pruneAlso.join() + (patterns.length === 0 ? "" : JSON.stringify(patterns));
   return digestOf([prefix, String(prune), options, ...sorted.flat()]);
 }

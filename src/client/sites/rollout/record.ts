@@ -36,7 +36,7 @@ export const stages = ["claimed", "applied", "passed", "done", "reverted"] as co
 const toRecord = objectOf({
   /** Hash of the directory, the prefix and the options of pruning. */
   ID: text,
-  /** Random. Records of 0.3 lack it, and the other fields up to `HasGateCommand`. */
+  /** Random. A stored record may lack it, and the other fields up to `HasGateCommand`. */
   Run: text,
   By: text,
   Directory: text,
@@ -174,7 +174,7 @@ export interface EarlierKey {
   readonly flags: bigint;
   /** The change deleted the key. */
   readonly isDeleted: boolean;
-  /** The key had the mark of a counter. Always false in a record of 0.4. */
+  /** The key had the mark of a counter. */
   readonly isCounter: boolean;
 }
 

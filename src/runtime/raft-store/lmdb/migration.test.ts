@@ -1,4 +1,4 @@
-/** Converts the logs that release 0.3 has written, also on a disk that fails. */
+/** Converts the LMDB logs of data format 11, also on a disk that fails. */
 import { afterAll, expect, test } from "bun:test";
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

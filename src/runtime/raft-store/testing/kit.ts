@@ -1,4 +1,4 @@
-/** Opens stores on a `FaultyFolder`, and unpacks the logs that release 0.3 has written. */
+/** Opens stores on a `FaultyFolder`, and unpacks the LMDB logs of data format 11. */
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { logIndex, term } from "../../../domain/log-index.ts";

@@ -164,7 +164,7 @@ describe("a read replica", () => {
   test("that another leader promoted gives up leadership and its vote", () => {
     const model = new Model({}, "r1 u1 x1");
     expect(model.state.Warnings).toEqual([
-      "Servers that run Consul or an older Proconsul ignore read replicas, and promote every server while they lead: x1",
+      "Servers that run Consul ignore read replicas, and promote every server while they lead: x1",
       "Read replicas have a vote: r1",
     ]);
     expect(model.settle().steps).toEqual(["transfer u1", "demote r1"]);

@@ -23,7 +23,7 @@ export function roleWarnings({ candidates }: VoterSelection, settings: Autopilot
     ...about(
       ({ keepsRoles, isReadReplica, isVoter }) =>
         features.length > 0 && !keepsRoles && (isVoter || !isReadReplica),
-      `Servers that run Consul or an older Proconsul ignore ${features.join(", ")}, and promote every server while they lead`,
+      `Servers that run Consul ignore ${features.join(", ")}, and promote every server while they lead`,
     ),
     ...about(
       ({ hasOtherData }) => hasOtherData,

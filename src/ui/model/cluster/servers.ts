@@ -158,7 +158,7 @@ function millisecondsOf(duration: string): number | undefined {
   return ns === undefined || ns < 0 ? undefined : ns / millisecondNs;
 }
 
-/** Proconsul's `build` tag is the Consul version that it is compatible with. Release 0.1 advertises no other. */
+/** Proconsul's `build` tag is the Consul version that it is compatible with. */
 function versionOf(members: readonly Member[], name: string): string {
   const tags = members.find(({ Name }) => Name === name)?.Tags;
   if (tags === undefined) return "";

@@ -10,7 +10,7 @@ export const text = messages({
     slowOff: (names: string) =>
       `telemetry.slow_request_threshold is 0s on ${names}, which turns recording off.`,
     noSlow: "No slow requests.",
-    unsupported: "This view requires Proconsul 0.5 or later.",
+    unsupported: "This view requires Proconsul.",
     silent: (name: string) => `${name} did not answer, so its requests are missing.`,
     busy: "Main thread busy:",
     scope: "Measured at",
@@ -46,7 +46,7 @@ export const text = messages({
     slowNote: (thresholds: string) => `最近耗时超过 ${thresholds} 的请求。`,
     slowOff: (names: string) => `${names} 的 telemetry.slow_request_threshold 为 0s，不记录慢请求。`,
     noSlow: "没有慢请求。",
-    unsupported: "此视图需要 Proconsul 0.5 或更高版本。",
+    unsupported: "此视图需要 Proconsul。",
     silent: (name: string) => `${name} 没有响应，因此未计入它的请求。`,
     busy: "主线程占用率：",
     scope: "统计范围",
