@@ -10,8 +10,10 @@ export const txnOpsCeiling = 4096;
 /** Size of a transaction's body in Consul, and the default of `limits.txn_max_req_len`. */
 export const defaultTxnBytesMax = 512 * 1024;
 
-/** Matches a key with a `.` or `..` segment, which agents refuse to create by default. */
-export const dotSegment = /(?:^|\/)\.\.?(?:\/|$)/u;
+/** Tests for a `.` or `..` segment. Agents refuse to create such keys by default. */
+export function hasDotSegment(key: string): boolean {
+  return key.includes(".") && /(?:^|\/)\.\.?(?:\/|$)/u.test(key);
+}
 
 /** Enough to rename 10,000 keys. Other writes wait for a batch. */
 export const batchOpsMax = 25_000;

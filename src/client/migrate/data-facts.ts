@@ -1,5 +1,5 @@
 /** Facts about a snapshot's data that matter for a migration. They hold names and counts, but no values. */
-import { dotSegment } from "../../domain/kv-limits.ts";
+import { hasDotSegment } from "../../domain/kv-limits.ts";
 import { semaphoreFlags } from "../../domain/well-known-names.ts";
 import { at, listAt, textAt } from "../../lib/text/json-path.ts";
 import { configKinds } from "../../wire/structs/config/entry.ts";
@@ -92,7 +92,7 @@ export function dataFactsOf(items: StateItems): DataFacts {
     overridesWithoutPeer: namesOf(entries, (entry) =>
       listAt(entry, "UpstreamConfig", "Overrides").some((one) => textAt(one, "Peer") === ""),
     ),
-    climbingKeys: keys.flatMap(([key]) => (dotSegment.test(key) ? key : [])),
+    climbingKeys: keys.flatMap(([key]) => (hasDotSegment(key) ? key : [])),
     semaphores: keys.flatMap(([key, record]) =>
       key.endsWith("/.lock") && kvEntryOf(record).Flags === semaphoreFlags ? key : [],
     ),

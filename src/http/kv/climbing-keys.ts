@@ -1,6 +1,6 @@
 /** Keeps new keys with a `.` or `..` segment out of the store: a tool that maps keys to files would follow them. */
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
-import { dotSegment } from "../../domain/kv-limits.ts";
+import { hasDotSegment } from "../../domain/kv-limits.ts";
 import { kvVerb } from "../../domain/kv-verbs.ts";
 import { kvsGet } from "../../wire/rpc/methods.ts";
 import { selectNamespace } from "../namespaces/tenancy.ts";
@@ -22,7 +22,7 @@ export function refuseClimbingKeys(
   ops: readonly KeyOperation[],
 ): Promise<void> | undefined {
   if (request.context.rejectsKeyTraversal !== true) return undefined;
-  const climbing = ops.filter(({ Verb, Key }) => dotSegment.test(Key) && kvVerb(Verb).effect === "store");
+  const climbing = ops.filter(({ Verb, Key }) => hasDotSegment(Key) && kvVerb(Verb).effect === "store");
   return climbing.length === 0 ? undefined : requireStored(request, climbing);
 }
 

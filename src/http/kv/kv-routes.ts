@@ -7,6 +7,7 @@ import { quoteJsonList } from "../../wire/schema/json-text.ts";
 import { byteStr } from "../../wire/schema/scalars.ts";
 import { kvsApply, kvsGet, kvsList, kvsListKeys } from "../../wire/rpc/methods.ts";
 import { casKeepingTtl, DirEntry, type IndexedDirEntries, type KvOp } from "../../wire/kv/structs.ts";
+import { hasDotSegment } from "../../domain/kv-limits.ts";
 import { refuseClimbingKeys } from "./climbing-keys.ts";
 import { findKeys, isSearch } from "./kv-find.ts";
 import { isHistoryRead, readHistory } from "./kv-history-routes.ts";
@@ -178,9 +179,11 @@ async function put(request: RoutedRequest, context: HttpContext): Promise<HttpRe
     ExpiresAt: 0,
   };
 
-  const verb = ["sequence", "renew"].find((one) => query.has(one)) ?? op;
-  const checking = refuseClimbingKeys(request, [{ Verb: verb, Key: key }]);
-  if (checking !== undefined) await checking;
+  if (hasDotSegment(key)) {
+    const verb = ["sequence", "renew"].find((one) => query.has(one)) ?? op;
+    const checking = refuseClimbingKeys(request, [{ Verb: verb, Key: key }]);
+    if (checking !== undefined) await checking;
+  }
 
   if (request.search !== "" && isCoordinationWrite(query)) {
     return coordinationWrite(request, context, { DirEnt, TTL: ttl });

@@ -23,11 +23,15 @@ interface Replica {
   needsLevel(level: number): boolean;
 }
 
+const noServers: readonly Member[] = [];
+
 /** A live view of one datacenter. Reads only its servers, so each request may ask. */
 export class VersionGate {
   readonly #pool: ServerPool;
   readonly #datacenter: string;
   readonly #replica: Replica | undefined;
+  /** The lowest level in a list of servers. A pool returns the same list until a member changes. */
+  #lowest = { servers: noServers, level: Infinity };
 
   /** Without a replica, as on a client, each server counts as a peer and no peer is unknown. */
   constructor(pool: ServerPool, datacenter: string, replica?: Replica) {
@@ -71,7 +75,12 @@ export class VersionGate {
 
   /** Lists the servers that have not left, and run Consul or a release below the level. */
   serversBelow(level: number): readonly Member[] {
-    return this.#servers().filter(
+    const servers = this.#servers();
+    if (servers !== this.#lowest.servers) {
+      this.#lowest = { servers, level: Math.min(...servers.map(featureLevelOf)) };
+    }
+    if (level <= this.#lowest.level) return noServers;
+    return servers.filter(
       (one) => featureLevelOf(one) < level && one.status !== "left" && one.tags["dc"] === this.#datacenter,
     );
   }
