@@ -41,7 +41,7 @@ export interface OverruledFailures {
 export interface MemberPool {
   /** Every member that is not reaped, this node included, in no particular order. */
   members(): readonly Member[];
-  /** The servers among the members, from a pool that can list them without a scan. */
+  /** The servers among the members, from a pool that can list them without a scan. A list never changes. */
   servers?(): readonly Member[];
   /** Present on a pool that verifies failures. */
   overruled?(): OverruledFailures;

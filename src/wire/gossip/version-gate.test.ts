@@ -49,3 +49,14 @@ test.each<[keyof typeof features, Cluster]>([
   expect(gateOf(cluster).has(features[name])).toBe(true);
   expect(() => gateOf(cluster).require(features[name])).not.toThrow();
 });
+
+test("the gate sees an older server that joins or leaves after it was asked", () => {
+  const old = { name: "old", status: "alive", tags: { dc: "dc1" } } as unknown as Member;
+  let servers: readonly Member[] = [];
+  const gate = new VersionGate({ members: () => servers, servers: () => servers }, "dc1");
+  const answers = [[], [old], []].map((now) => {
+    servers = now;
+    return gate.has(features.leases);
+  });
+  expect(answers).toEqual([true, false, true]);
+});
