@@ -4,6 +4,7 @@
  * They apply before a proposal, and only to growth. Apply, a full restore, replication and a peer's import never
  * consult them, since servers of all releases must agree there. `docs/reference/limits.md` lists each.
  */
+import { chainDepthMax } from "./chain-depth.ts";
 import * as codes from "./errors/codes.ts";
 
 export interface SizeLimit {
@@ -63,7 +64,11 @@ export const sizeLimits = {
     max: 8 * kibibyte * kibibyte,
     unit: "characters of repeated text",
   },
-  chainDepth: { subject: "a discovery chain", max: 512, unit: "splitters and redirects in a row" },
+  chainDepth: {
+    subject: "a discovery chain",
+    max: chainDepthMax.hops,
+    unit: "splitters and redirects in a row",
+  },
   repeatedEntryName: {
     subject: "a config entry's name, times the services that it lists,",
     max: 16 * kibibyte * kibibyte,

@@ -10,7 +10,7 @@ import type { IngressGateway } from "../../wire/structs/config/gateways.ts";
 import { configKinds, nameOfEntry, rowOfKind, routingKinds } from "../../wire/structs/config/entry.ts";
 import { ingressServices } from "../../wire/structs/config/named-services.ts";
 import { l7ProtocolProblems } from "../../wire/structs/config/rules/intention-graph-rules.ts";
-import { compileChain } from "./compile.ts";
+import { checkChain, compileChain, type ChainRequest, type CheckedChain } from "./compile.ts";
 import { changedEntries, defaultProtocol, type Change, type FindEntry } from "./entries.ts";
 import { ChainError } from "./error.ts";
 import { exportedChainProblems, exportProblems, type ChangedChain } from "./exported-changes.ts";
@@ -37,16 +37,16 @@ export function* chainProblems(given: Change): Iterable<string> {
   const chains = new Map<string, ChainSummary>();
   const changed: ChangedChain[] = [];
   for (const name of touched) {
-    const chain = compiled(after, change, name);
+    const chain = checked(after, change, name);
     if (typeof chain !== "string") {
       chains.set(fold(name), summaryOf(chain));
       changed.push({
         name,
-        protocol: chain.Protocol,
+        protocol: chain.graph.protocol,
         after: () => compiled(after, change, name),
         before: () => compiled(before, change, name),
       });
-    } else if (compiled(before, change, name) !== chain) yield chain;
+    } else if (checked(before, change, name) !== chain) yield chain;
   }
 
   // Proxy defaults, intentions and gateways cannot change a chain's targets.
@@ -117,13 +117,22 @@ function indirectDependents({ before, listed, leadingTo }: Change, service: stri
 }
 
 /** Returns the compiled chain, or the error message. */
-export function compiled(
-  find: FindEntry,
-  { datacenter }: Change,
-  service: string,
-): CompiledDiscoveryChain | string {
+export function compiled(find: FindEntry, change: Change, service: string): CompiledDiscoveryChain | string {
+  return orMessage(() => compileChain(find, requestOf(change, service)));
+}
+
+/** Like `compiled`, for a verdict that does not depend on the targets. */
+export function checked(find: FindEntry, change: Change, service: string): CheckedChain | string {
+  return orMessage(() => checkChain(find, requestOf(change, service)));
+}
+
+function requestOf({ datacenter }: Change, service: string): ChainRequest {
+  return { service, datacenter, trustDomain: "", routesPeersLocally: true };
+}
+
+function orMessage<Chain>(build: () => Chain): Chain | string {
   try {
-    return compileChain(find, { service, datacenter, trustDomain: "", routesPeersLocally: true });
+    return build();
   } catch (error) {
     if (error instanceof ChainError) return error.message;
     throw error;
@@ -136,8 +145,8 @@ export interface ChainSummary {
   readonly startsAtResolver: boolean;
 }
 
-export function summaryOf({ Protocol, Nodes, StartNode }: CompiledDiscoveryChain): ChainSummary {
-  return { protocol: Protocol, startsAtResolver: Nodes?.[StartNode]?.Type === "resolver" };
+export function summaryOf({ graph }: CheckedChain): ChainSummary {
+  return { protocol: graph.protocol, startsAtResolver: graph.start.type === "resolver" };
 }
 
 type ChainOf = (service: string) => ChainSummary | undefined;

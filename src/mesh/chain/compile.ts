@@ -13,7 +13,7 @@ import {
   ServiceRoute,
   ServiceSplit,
 } from "../../wire/structs/config/chain.ts";
-import type { ProxyDefaults } from "../../wire/structs/config/defaults.ts";
+import type { ProxyDefaults, ServiceDefaults } from "../../wire/structs/config/defaults.ts";
 import type {
   CompiledDiscoveryChain,
   DiscoveryGraphNode,
@@ -51,8 +51,19 @@ interface Settings {
 
 const defaultConnectTimeoutNs = 5e9;
 
+/** A chain that has passed every check, and lacks only its targets' settings. */
+export interface CheckedChain {
+  readonly graph: ChainGraph;
+  /** Flattened. */
+  readonly nodes: ReadonlyMap<string, DiscoveryGraphNode>;
+  readonly settings: Settings;
+  readonly serviceDefaults: ServiceDefaults | undefined;
+  /** True if a protocol override hides a router or splitter. */
+  readonly hidesEntries: boolean;
+}
+
 /** Throws `ChainError`. A blocking query watches each entry that this looks up, so it looks up no needless one. */
-export function compileChain(find: FindEntry, request: ChainRequest): CompiledDiscoveryChain {
+export function checkChain(find: FindEntry, request: ChainRequest): CheckedChain {
   const { service, datacenter, trustDomain, overrides = noOverrides, routesPeersLocally = false } = request;
   const proxyDefaults = find("proxy-defaults", "global");
   const serviceDefaults = find("service-defaults", service);
@@ -75,6 +86,15 @@ export function compileChain(find: FindEntry, request: ChainRequest): CompiledDi
       `uses a protocol ${quoteGo(protocol)} that does not permit advanced routing or splitting behavior`,
     );
   }
+  return { graph, nodes, settings, serviceDefaults, hidesEntries: hidden.some(Boolean) };
+}
+
+/** Throws and looks up entries exactly as `checkChain` does. */
+export function compileChain(find: FindEntry, request: ChainRequest): CompiledDiscoveryChain {
+  const { service, datacenter } = request;
+  const { graph, nodes, settings, serviceDefaults, hidesEntries } = checkChain(find, request);
+  const { start, protocol } = graph;
+  const { overrides, proxyDefaults } = settings;
 
   const extensions = [...(proxyDefaults?.EnvoyExtensions ?? []), ...(serviceDefaults?.EnvoyExtensions ?? [])];
   return {
@@ -82,7 +102,7 @@ export function compileChain(find: FindEntry, request: ChainRequest): CompiledDi
     Namespace: spelledNamespace(service),
     Partition: defaultTenancy,
     Datacenter: datacenter,
-    CustomizationHash: customizationHash(effectiveOverrides(graph, settings, hidden.some(Boolean))),
+    CustomizationHash: customizationHash(effectiveOverrides(graph, settings, hidesEntries)),
     Default:
       start.type === "resolver" &&
       isBlank(start.destination.resolver) &&
@@ -125,6 +145,10 @@ function nodesOf(
   { vertices, start }: ChainGraph,
   settings: Settings,
 ): ReadonlyMap<string, DiscoveryGraphNode> {
+  if (start.type === "resolver") {
+    return new Map([[start.key, leafNode(start, settings, isBlank(start.destination.resolver))]]);
+  }
+
   // Thousands of leaves can share an entry with thousands of subsets.
   const blank = new Map<string | undefined, boolean>();
   const isDefault = ({ destination: { resolver } }: Leaf): boolean =>

@@ -7,21 +7,23 @@
  */
 import { stepsPerYield, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { namespacePart, qualify } from "../../domain/qualified-name.ts";
+import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { unreachable } from "../../lib/assert.ts";
-import { nameOfEntry, routingKinds } from "../../wire/structs/config/entry.ts";
+import { nameOfEntry, routingKinds, type ConfigEntry } from "../../wire/structs/config/entry.ts";
 import type { IngressGateway } from "../../wire/structs/config/gateways.ts";
 import type { ServiceIntentions } from "../../wire/structs/config/intentions.ts";
 import { l7ProtocolProblems } from "../../wire/structs/config/rules/intention-graph-rules.ts";
 import { routingTargets } from "../../wire/structs/config/routing-targets.ts";
-import type { CompiledDiscoveryChain } from "../../wire/structs/discovery-chain.ts";
 import { hasL7Permissions, ingressServices } from "../../wire/structs/config/named-services.ts";
 import {
   normalizeForValidation,
+  checked,
   compiled,
   listenerProblems,
   summaryOf,
   type ChainSummary,
 } from "./changes.ts";
+import type { CheckedChain } from "./compile.ts";
 import { entriesIn, type Change, type FindEntry, type SlicedProblems } from "./entries.ts";
 import {
   exportedChainProblems,
@@ -44,7 +46,7 @@ const nothing: Scope = { services: [], gateways: [], intentions: [] };
 export function* graphCheckProblems(given: Change): SlicedProblems {
   const change = normalizeForValidation(given);
   if (change.entry.Kind === "exported-services") return yield* exportProblems(change);
-  const after = overridden(change);
+  const after = memoized(overridden(change));
   const { names, gateways, intentions } = yield* collectDependents(scopeOf(change), after);
   const chains = new Map<string, ChainSummary>();
   const changed: ChangedChain[] = [];
@@ -52,13 +54,13 @@ export function* graphCheckProblems(given: Change): SlicedProblems {
     yield;
     const compileWith = (find: FindEntry): ReturnType<typeof compiled> =>
       compiled(gathered(find, name), change, name);
-    const chain = compileWith(after);
+    const chain = checked(gathered(after, name), change, name);
     if (typeof chain === "string") return yield chain;
     for (let steps = extraSteps(chain); steps > 0; steps -= 1) yield;
     chains.set(name, summaryOf(chain));
     changed.push({
       name,
-      protocol: chain.Protocol,
+      protocol: chain.graph.protocol,
       after: () => compileWith(after),
       before: () => compileWith(change.before),
     });
@@ -69,7 +71,7 @@ export function* graphCheckProblems(given: Change): SlicedProblems {
     yield;
   }
   for (const one of intentions) {
-    if (hasL7Permissions(one)) yield* l7ProtocolProblems(one, chains.get(one.Name)?.protocol ?? "");
+    yield* l7ProtocolProblems(one, chains.get(one.Name)?.protocol ?? "");
     yield;
   }
 }
@@ -77,11 +79,11 @@ export function* graphCheckProblems(given: Change): SlicedProblems {
 const branchesPerStep = 8;
 
 /** A command pauses after a fixed number of steps, so a large chain counts as many. */
-function extraSteps({ Nodes, Targets }: CompiledDiscoveryChain): number {
-  const links = Object.values(Nodes ?? {}).reduce(
-    (sum, node) => sum + ((node?.Routes ?? node?.Splits ?? node?.Resolver?.Failover?.Targets)?.length ?? 0),
-    Object.keys(Targets ?? {}).length,
-  );
+function extraSteps({ nodes, graph }: CheckedChain): number {
+  let links = graph.destinations.length;
+  for (const { Routes, Splits, Resolver } of nodes.values()) {
+    links += (Routes ?? Splits ?? Resolver?.Failover?.Targets)?.length ?? 0;
+  }
   return Math.min(stepsPerYield, Math.floor(links / branchesPerStep));
 }
 
@@ -89,6 +91,7 @@ interface Dependents {
   /** The chains to compile, in the order that decides which problem is reported. */
   readonly names: Set<string>;
   readonly gateways: IngressGateway[];
+  /** Only those with L7 permissions. */
   readonly intentions: ServiceIntentions[];
 }
 
@@ -108,10 +111,10 @@ function* collectDependents(scope: Scope, after: FindEntry): SlicedWork<Dependen
   for (const one of scope.intentions) {
     yield;
     if (!isAffected(one)) continue;
+    const isL7 = hasL7Permissions(one);
+    if (isL7) found.intentions.push(one);
     // Without entries of its own a chain cannot fail, and most destinations have none.
-    if (!hasL7Permissions(one) && routingKinds.every((kind) => after(kind, one.Name) === undefined)) continue;
-    found.intentions.push(one);
-    found.names.add(one.Name);
+    if (isL7 || routingKinds.some((kind) => after(kind, one.Name) !== undefined)) found.names.add(one.Name);
   }
   return found;
 }
@@ -174,6 +177,21 @@ function overridden({ before, entry, isGone }: Change): FindEntry {
   const changedEntries = entriesIn(isGone ? [] : [entry]);
   return (kind, name) =>
     (kind === entry.Kind && name === nameOfEntry(entry) ? changedEntries : before)(kind, name);
+}
+
+/** Reads each entry once in one validation. A chain looks its entries up several times, and chains share entries. */
+function memoized(find: FindEntry): FindEntry {
+  const kinds = new Map<string, Map<string, ConfigEntry | null>>();
+  const emptyMap = (): Map<string, ConfigEntry | null> => new Map();
+  return ((kind, name) => {
+    const known = getOrCreate(kinds, kind, emptyMap);
+    let entry = known.get(name);
+    if (entry === undefined) {
+      entry = find(kind, name) ?? null;
+      known.set(name, entry);
+    }
+    return entry ?? undefined;
+  }) as FindEntry;
 }
 
 /** Restricts lookups to the spellings that Consul collects before it compiles a service's chain. */

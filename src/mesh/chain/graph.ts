@@ -4,6 +4,7 @@
  * The search is depth-first and left to right. That order decides which error is reported, and the order of the
  * targets. Source of the rules and messages: Consul 1.16.
  */
+import { chainDepthMax } from "../../domain/chain-depth.ts";
 import { type QualifiedName, localName, spelledNamespace } from "../../domain/qualified-name.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
@@ -25,9 +26,6 @@ import {
   unrelatedPeerTarget,
 } from "./redirects.ts";
 import { type TargetKey, defaultTenancy, serviceOfTarget, targetKeyOf } from "./targets.ts";
-
-/** Deeper chains would take seconds to validate. */
-const splitterDepthMax = 500;
 
 export type Vertex = Fork | Leaf;
 
@@ -114,8 +112,8 @@ export function searchGraph(source: ChainSource): ChainGraph {
     ? open(emptyFork("router", router.Name), routeReferences(router, source))
     : follow({ key: targetKeyOf(service, datacenter), maySplit: true });
   for (let top = stack.at(-1); top !== undefined; top = stack.at(-1)) {
-    if (stack.length > splitterDepthMax + (router ? 1 : 0)) {
-      throw chainError(service, `splits more than ${splitterDepthMax} times in a row`);
+    if (stack.length > chainDepthMax.splitters + (router ? 1 : 0)) {
+      throw chainError(service, `splits more than ${chainDepthMax.splitters} times in a row`);
     }
     const reference = top.remaining.pop();
     if (reference === undefined) stack.pop();

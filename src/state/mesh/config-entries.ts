@@ -12,6 +12,7 @@ import { qualifyReference } from "../../wire/structs/config/references.ts";
 import { routingTargets } from "../../wire/structs/config/routing-targets.ts";
 import {
   configKey,
+  isNamespacedKey,
   storedEntryCodec,
   type StoredConfigEntry,
 } from "../../wire/structs/config/stored-entry.ts";
@@ -219,12 +220,11 @@ function groupedRange(scope: Scope, kind: string): [ReadonlyOrderedMap<StoredCon
 function* walkOwnEntryRows(scope: Scope, kind: string): Iterable<StoredConfigEntry> {
   const [entries, prefix] = groupedRange(scope, kind);
   const grouped = entries.walk(prefix);
-  for (const row of scope.namespace === ""
-    ? configEntries.scan(scope).walk(kind && configKey(kind, ""))
-    : []) {
-    if (row.namespace === "") yield row;
-    // The other namespaces follow.
-    else if (row.key.startsWith("~")) break;
+  if (scope.namespace === "") {
+    for (const row of configEntries.scan(scope).walk(kind && configKey(kind, ""))) {
+      if (row.namespace === "") yield row;
+      else if (isNamespacedKey(row.key)) break;
+    }
   }
   yield* grouped;
 }

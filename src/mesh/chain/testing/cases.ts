@@ -14,7 +14,7 @@ import { ChainError } from "../error.ts";
 type Request = Parameters<typeof compileChain>[1];
 
 /** The names that one case chooses from. Few names give many cycles and shared targets. */
-interface Names extends Draw {
+export interface Names extends Draw {
   readonly services: readonly string[];
   readonly namespaces: readonly string[];
 }
@@ -206,13 +206,21 @@ function recordChain(find: FindEntry, request: Request, record: Recorder): void 
   }
 }
 
-export function runChainCase(seeded: Draw, record: Recorder): void {
-  const draw = {
+export function withNames(seeded: Draw): Names {
+  return {
     ...seeded,
     services: ["web", "api", "db", "v1.web"].slice(0, 1 + seeded.below(4)),
     namespaces: seeded.chance(1, 3) ? ["", "default", "team", "team"] : [""],
   };
-  const entries = draw.chance(1, 60) ? nestedSplitters(draw) : randomEntries(draw);
+}
+
+export function chainEntries(draw: Names): JsonObject[] {
+  return draw.chance(1, 60) ? nestedSplitters(draw) : randomEntries(draw);
+}
+
+export function runChainCase(seeded: Draw, record: Recorder): void {
+  const draw = withNames(seeded);
+  const entries = chainEntries(draw);
   record("entries", entries);
 
   const find = entriesIn(entries.map((entry) => qualifiedEntry(entryFromJson(entry))));

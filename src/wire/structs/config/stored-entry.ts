@@ -39,11 +39,19 @@ export type EntryFields = Encoded<Infer<typeof CommonFields>>;
 /** This kind's fields are wrapped in one more byte value. */
 const wrappedKind = "proxy-defaults";
 
+/** Begins the keys outside the default namespace. It sorts after the first letter of every kind. */
+const namespaceMark = "~";
+
 /** Returns the case-insensitive key of the entry with a qualified name. The default namespace sorts first. */
 export function configKey(kind: string, name: QualifiedName): string {
   if (!name.includes("/") || !isNamespacedKind(kind)) return lowerName(`${kind}/${name}`);
   const namespace = namespacePart(name);
-  return lowerName(`${namespace && `~${namespace}/`}${kind}/${localName(name)}`);
+  return lowerName(`${namespace && `${namespaceMark}${namespace}/`}${kind}/${localName(name)}`);
+}
+
+/** Reports whether a key is outside the default namespace. All later keys are too. */
+export function isNamespacedKey(key: string): boolean {
+  return key.startsWith(namespaceMark);
 }
 
 /** Keeps the encoding, so that kinds and fields of newer servers survive. Construction throws `DecodeError`. */
