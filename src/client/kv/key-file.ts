@@ -28,7 +28,32 @@ export function exportedFields(pair: KvPair): JsonRecord {
 
 /** Renders JSON without a final line break. */
 export function renderKeyFile(pairs: readonly KvPair[]): string {
-  return pairs.length === 0 ? "[]" : `[\n${pairs.map(renderEntry).join(",\n")}\n]`;
+  const file = new KeyFileWriter();
+  for (const pair of pairs) file.add(pair);
+  return file.end().join("");
+}
+
+const entriesPerPart = 1_000;
+
+/** Renders a file entry by entry, and holds only its text. */
+export class KeyFileWriter {
+  readonly #parts: string[] = [];
+  #entries: string[] = [];
+
+  add(pair: KvPair): void {
+    if (this.#entries.push(renderEntry(pair)) === entriesPerPart) this.#closePart();
+  }
+
+  /** Returns the parts of the text, which has no final line break. Call it once. */
+  end(): readonly string[] {
+    if (this.#entries.length > 0) this.#closePart();
+    return this.#parts.length === 0 ? ["[]"] : [...this.#parts, "\n]"];
+  }
+
+  #closePart(): void {
+    this.#parts.push(`${this.#parts.length === 0 ? "[" : ","}\n${this.#entries.join(",\n")}`);
+    this.#entries = [];
+  }
 }
 
 /** Flags are 64-bit, which `JSON.stringify` cannot write. */

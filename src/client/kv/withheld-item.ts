@@ -3,8 +3,9 @@ import { valueLimitHeader } from "../../domain/kv-headers.ts";
 import { parentOfSequenceKey } from "../../domain/sequence-keys.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
+import { forEachArrayItem } from "../json/array-items.ts";
 import { toRecord } from "../json/shape.ts";
-import type { ApiReply, HttpClient, ReadOptions } from "../http/http-client.ts";
+import { readAll, type ApiReply, type HttpClient, type ReadOptions } from "../http/http-client.ts";
 import { readListing, requestKey, toPair, type KvListing, type KvPair, type WithheldItem } from "./kv.ts";
 
 function toTime(value: unknown): string | undefined {
@@ -64,24 +65,47 @@ export interface ItemListing extends KvListing<KvPair>, Pick<ApiReply, "header">
   readonly valueBytesMax: number | undefined;
 }
 
+type ItemReadOptions = ReadOptions & { readonly recurse: boolean };
+
 /** Reads a key, or with `recurse` a tree, together with the states of queue items and the marks of counters. */
 export async function kvReadItems(
   client: HttpClient,
   key: string,
-  { recurse, ...options }: ReadOptions & { readonly recurse: boolean },
+  options: ItemReadOptions,
 ): Promise<ItemListing> {
-  const query = { recurse: recurse ? "" : undefined, items: "" };
-  const reply = await requestKey(client, key, { ...options, query });
+  const reply = await requestItems(client, key, options);
   const { found, ...about } = await readListing(client, reply);
-  const pairs = found.map((row) => {
-    const { Item, IsCounter } = toRecord(row);
-    const pair = typeof IsCounter === "boolean" ? { ...toPair(row), IsCounter } : toPair(row);
-    return Item === undefined ? pair : { ...pair, Item: parseState(Item) ?? null };
-  });
   return {
-    found: pairs,
+    found: found.map(toItemPair),
     ...about,
     header: (name) => reply.header(name),
     valueBytesMax: Number(reply.header(valueLimitHeader.toLowerCase())) || undefined,
   };
+}
+
+/** Like `kvReadItems`, but passes each entry to `visit` as it arrives. It may reject after some of them. */
+export async function kvVisitItems(
+  client: HttpClient,
+  key: string,
+  { visit, ...options }: ItemReadOptions & { readonly visit: (pair: KvPair) => void },
+): Promise<Pick<ApiReply, "header">> {
+  const reply = await requestItems(client, key, options);
+  if (reply.status === 404) await readAll(reply.body);
+  // Consul sets no upper bound on `kv_max_value_size`.
+  else await forEachArrayItem(reply.body, (row) => visit(toItemPair(row)), Infinity);
+  return reply;
+}
+
+function requestItems(
+  client: HttpClient,
+  key: string,
+  { recurse, ...options }: ItemReadOptions,
+): Promise<ApiReply> {
+  return requestKey(client, key, { ...options, query: { recurse: recurse ? "" : undefined, items: "" } });
+}
+
+function toItemPair(row: unknown): KvPair {
+  const { Item, IsCounter } = toRecord(row);
+  const pair = typeof IsCounter === "boolean" ? { ...toPair(row), IsCounter } : toPair(row);
+  return Item === undefined ? pair : { ...pair, Item: parseState(Item) ?? null };
 }
