@@ -4,8 +4,13 @@ import type { CommandContext } from "../command.ts";
 /** Fields that are printed as blocks: ACL rules and templates, and JSON, which escapes line ends itself. */
 const blockFields: ReadonlySet<string> = new Set(["Rules", "Template", "Schema", "Config"]);
 
-/** Returns a copy of JSON-like data whose strings and keys went through `inline`, at any depth. */
-export function inlineFields<Data>({ inline }: Pick<CommandContext, "inline">, data: Data): Data {
+/** Passes the strings and keys of JSON-like data through `inline`, at any depth. Copies only for a terminal. */
+export function inlineFields<Data>(
+  { host, inline }: Pick<CommandContext, "host" | "inline">,
+  data: Data,
+): Data {
+  if (host.stdout.isTerminal !== true) return data;
+
   const visit = (value: unknown): unknown => {
     if (typeof value === "string") return inline(value);
     if (Array.isArray(value)) return value.map(visit);

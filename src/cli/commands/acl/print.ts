@@ -20,7 +20,7 @@ export interface PrintFlags {
   readonly meta?: boolean;
 }
 
-type Printer = Pick<CommandContext, "out" | "inline"> & { readonly flags: PrintFlags };
+type Printer = Pick<CommandContext, "host" | "out" | "inline"> & { readonly flags: PrintFlags };
 
 const jsonIndent = "    ";
 

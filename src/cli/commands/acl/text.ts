@@ -14,11 +14,11 @@ export function fieldLines(
   fields: readonly (readonly [label: string, value: string | undefined])[],
   { width, indent = "" }: Layout,
 ): string {
-  return fields
-    .flatMap(([label, value]) =>
-      value === undefined ? [] : [`${indent}${`${label}: `.padEnd(width)}${value}\n`],
-    )
-    .join("");
+  let lines = "";
+  for (const [label, value] of fields) {
+    if (value !== undefined) lines += `${indent}${`${label}: `.padEnd(width)}${value}\n`;
+  }
+  return lines;
 }
 
 /** Maps "" to `undefined`, which hides the field. */
@@ -84,22 +84,20 @@ export function templateLines(one: TemplatedPolicy, indent: string): readonly st
 /** Renders a titled list for each non-empty kind of grant. */
 export function grantLines(grants: Grants, indent = ""): string {
   const link = ({ ID = "", Name = "" }: AclLink): string => `${ID} - ${Name}`;
-  const lists: readonly (readonly [string, readonly string[]])[] = [
-    ["Policies", grants.Policies.map(link)],
-    ["Roles", (grants.Roles ?? []).map(link)],
-    [
-      "Service Identities",
-      grants.ServiceIdentities.map((one) => `${one.ServiceName} (Datacenters: ${datacentersOf(one)})`),
-    ],
-    [
-      "Node Identities",
-      grants.NodeIdentities.map((one) => `${one.NodeName} (Datacenter: ${one.Datacenter})`),
-    ],
-    ["Templated Policies", grants.TemplatedPolicies.flatMap((one) => templateLines(one, "   "))],
-  ];
-  return lists
-    .filter(([, items]) => items.length > 0)
-    .flatMap(([title, items]) => [`${title}:`, ...items.map((item) => `   ${item}`)])
-    .map((line) => `${indent}${line}\n`)
-    .join("");
+  const service = (one: ServiceIdentity): string => `${one.ServiceName} (Datacenters: ${datacentersOf(one)})`;
+  const node = (one: NodeIdentity): string => `${one.NodeName} (Datacenter: ${one.Datacenter})`;
+  const template = (one: TemplatedPolicy): string => templateLines(one, "   ").join(`\n${indent}   `);
+  const list = <Item>(title: string, items: readonly Item[], render: (item: Item) => string): string => {
+    let lines = items.length === 0 ? "" : `${indent}${title}:\n`;
+    for (const item of items) lines += `${indent}   ${render(item)}\n`;
+    return lines;
+  };
+
+  return (
+    list("Policies", grants.Policies, link) +
+    list("Roles", grants.Roles ?? [], link) +
+    list("Service Identities", grants.ServiceIdentities, service) +
+    list("Node Identities", grants.NodeIdentities, node) +
+    list("Templated Policies", grants.TemplatedPolicies, template)
+  );
 }
