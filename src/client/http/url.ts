@@ -8,10 +8,12 @@
 import type { ApiParameter } from "../../wire/api/table.ts";
 
 const encoder = new TextEncoder();
-const pathSafe = /^[A-Za-z0-9\-_.~$&+,/:;=@]$/u;
-const querySafe = /^[A-Za-z0-9\-_.~]$/u;
+const pathSafe = /^[A-Za-z0-9\-_.~$&+,/:;=@]*$/u;
+const querySafe = /^[A-Za-z0-9\-_.~]*$/u;
 
 function escapeBytes(text: string, safe: RegExp): string {
+  if (safe.test(text)) return text;
+
   let escaped = "";
   for (const byte of encoder.encode(text)) {
     const char = String.fromCharCode(byte);

@@ -9,10 +9,11 @@ import {
 import type { MeshIdentity, MeshNet, MeshPeer } from "../../cli/host.ts";
 import { assert } from "../../lib/assert.ts";
 import { toHex } from "../../lib/bytes/hex-text.ts";
+import { dropOldest } from "../../lib/collections/drop-oldest.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import type { Connection } from "../../lib/net.ts";
 import { TlsHandshakeError } from "../../lib/errors/tls-refusal.ts";
-import { readLeaf } from "../../wire/x509/read-leaf.ts";
+import { readLeafDer } from "../../wire/x509/read-leaf.ts";
 import { SocketConnection } from "../net/socket-connection.ts";
 import { tcpNet } from "../net/system-net.ts";
 import { probeWhenIdle } from "../outbound/tcp-keepalive.ts";
@@ -20,6 +21,7 @@ import { HandshakeServer, secureClient, type Secured } from "../tls/handshakes.t
 
 /** Far longer than any real chain. */
 const chainMax = 10;
+const knownPeersMax = 1_000;
 
 function serverOf(identity: MeshIdentity, handshakeTimeout: number): HandshakeServer {
   const { cert, key, authorities, callers } = identity;
@@ -33,6 +35,8 @@ export function openMeshNet(): MeshNet {
   // Cached per identity, which rotates every few days. Parsing certificates costs more than a handshake.
   const servers = new WeakMap<MeshIdentity, HandshakeServer>();
   const contexts = new WeakMap<MeshIdentity, SecureContext>();
+  // By the certificate's fingerprint. Each handshake still verifies it.
+  const peers = new Map<string, MeshPeer>();
   // An application's own probes reach only its sidecar.
   const net = tcpNet((socket) => {
     probeWhenIdle(socket);
@@ -45,7 +49,7 @@ export function openMeshNet(): MeshNet {
     accept: async (client, identity, timeoutMs) => {
       const server = getOrCreate(servers, identity, () => serverOf(identity, timeoutMs));
       const secured = await server.accept(socketOf(client));
-      const found = withPeer(secured);
+      const found = withPeer(secured, peers);
       if (chainsToTrustDomain(found.peer.uri, secured.socket, identity)) return found;
 
       found.connection.destroy();
@@ -67,6 +71,7 @@ export function openMeshNet(): MeshNet {
           verifies: true,
           timeoutMs,
         }),
+        peers,
       );
     },
   };
@@ -77,19 +82,26 @@ function socketOf(connection: Connection): ReturnType<SocketConnection["release"
   return connection.release(new Uint8Array());
 }
 
-function withPeer({ connection, socket }: Secured): {
-  readonly connection: Connection;
-  readonly peer: MeshPeer;
-} {
+function withPeer(
+  { connection, socket }: Secured,
+  known: Map<string, MeshPeer>,
+): { readonly connection: Connection; readonly peer: MeshPeer } {
   try {
-    // Parses the DER: in Node's `subjectaltname` string, a DNS name can imitate a URI.
-    const { uris, serial } = readLeaf(new X509Certificate(socket.getPeerCertificate().raw).toString());
-    const [uri = ""] = uris;
-    return { connection, peer: { uri, serial: toHex(serial).replaceAll(/(..)(?!$)/gu, "$1:") } };
+    const { raw, fingerprint256 } = socket.getPeerCertificate();
+    const peer = getOrCreate(known, fingerprint256, () => parsePeer(raw));
+    dropOldest(known, knownPeersMax);
+    return { connection, peer };
   } catch (error) {
     connection.destroy();
     throw error;
   }
+}
+
+/** Parses the DER: in Node's `subjectaltname` string, a DNS name can imitate a URI. */
+function parsePeer(certificate: Uint8Array): MeshPeer {
+  const { uris, serial } = readLeafDer(certificate);
+  const [uri = ""] = uris;
+  return { uri, serial: toHex(serial).replaceAll(/(..)(?!$)/gu, "$1:") };
 }
 
 /** Checks that the chain leads to a CA of the URI's trust domain. The handshake accepts a CA of any cluster. */

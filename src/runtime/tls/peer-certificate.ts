@@ -3,7 +3,7 @@ import { X509Certificate } from "node:crypto";
 import type { PeerCertificate, TLSSocket } from "node:tls";
 import { DecodeError, unlessThrown } from "../../lib/errors.ts";
 import { parseSpiffeId, SpiffeError, type SpiffeId } from "../../domain/spiffe.ts";
-import { readLeaf } from "../../wire/x509/read-leaf.ts";
+import { readLeafDer } from "../../wire/x509/read-leaf.ts";
 import { verifyErrorMessage } from "./error-messages.ts";
 import { matchesHost } from "./host-names.ts";
 
@@ -92,7 +92,7 @@ export function agentProblem(socket: TLSSocket, authorities: readonly Uint8Array
 
 /** Empty for an unparseable certificate, which the mesh CA never issues. */
 function urisOf(raw: Uint8Array): readonly string[] {
-  return unlessThrown(DecodeError, () => readLeaf(new X509Certificate(raw).toString()).uris) ?? [];
+  return unlessThrown(DecodeError, () => readLeafDer(raw).uris) ?? [];
 }
 
 /** Empty for a URI that is not a mesh SPIFFE ID. */

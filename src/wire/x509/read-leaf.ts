@@ -22,7 +22,12 @@ export interface LeafCertInfo {
 
 /** Parses the first PEM certificate. Throws `DecodeError`. */
 export function readLeaf(pem: string): LeafCertInfo {
-  const body = new DerReader(certificateBytes(pem)).inside().inside();
+  return readLeafDer(certificateBytes(pem));
+}
+
+/** Throws `DecodeError`. */
+export function readLeafDer(der: Uint8Array): LeafCertInfo {
+  const body = new DerReader(der).inside().inside();
   body.maybe(contextTag(0));
   const serial = body.next(tag.integer).content;
   body.next(tag.sequence);
