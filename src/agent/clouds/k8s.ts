@@ -7,64 +7,58 @@ import { parseGoBool } from "../../lib/go/bool.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { renderHostPort } from "../../lib/ip.ts";
 import { at, listAt, textAt } from "../../lib/text/json-path.ts";
-import { allPages, requestJson, DiscoveryError, nonEmpty, type Discover } from "./host.ts";
+import { allPages, DiscoveryError, getJson, withCallOptions, type Discover } from "./host.ts";
 import { findCluster } from "./k8s-access.ts";
 
-const pageSize = 500;
+/** Names of the IP in a pod's status, and of the number in a container's port. */
+const networks = {
+  pod: { ip: "podIP", port: "containerPort" },
+  host: { ip: "hostIP", port: "hostPort" },
+} as const;
 
 export const discoverK8s: Discover = async (setting, host) => {
-  const onHost = booleanOf(setting("host_network"));
+  const flag = setting("host_network");
+  const usesHost = parseGoBool(flag || "false");
+  if (usesHost === undefined) {
+    throw new DiscoveryError(
+      `host_network must be boolean value: strconv.ParseBool: parsing ${quoteGo(flag)}: invalid syntax`,
+    );
+  }
+
   const { server, headers, ...connection } = await findCluster(setting("kubeconfig"), host);
-  const namespace = encodeURIComponent(setting("namespace") || "default");
+  const api = withCallOptions(host, connection);
+  const url = `${server}/api/v1/namespaces/${encodeURIComponent(setting("namespace") || "default")}/pods`;
+  const selectors = { labelSelector: setting("label_selector"), fieldSelector: setting("field_selector") };
+
   return allPages(async (page) => {
-    const query = new URLSearchParams({
-      limit: String(pageSize),
-      ...(page === "" ? {} : { continue: page }),
-      ...(setting("label_selector") === "" ? {} : { labelSelector: setting("label_selector") }),
-      ...(setting("field_selector") === "" ? {} : { fieldSelector: setting("field_selector") }),
-    });
-    const response = await requestJson(host, {
-      method: "GET",
-      url: `${server}/api/v1/namespaces/${namespace}/pods?${query.toString()}`,
-      headers: { Accept: "application/json", ...headers },
-      body: "",
-      ...connection,
-    });
-    const found = listAt(response, "items").flatMap((pod) => podAddress(pod, onHost));
-    return { found, next: textAt(response, "metadata", "continue") };
+    const pairs = Object.entries({ limit: "500", continue: page, ...selectors });
+    const query = new URLSearchParams(pairs.filter(([, value]) => value !== ""));
+    const reply = await getJson(api, `${url}?${query.toString()}`, headers);
+    return {
+      found: listAt(reply, "items").flatMap((pod) => joinAddress(pod, usesHost ? "host" : "pod") ?? []),
+      next: textAt(reply, "metadata", "continue"),
+    };
   });
 };
 
-function booleanOf(text: string): boolean {
-  const value = text === "" ? false : parseGoBool(text);
-  if (value !== undefined) return value;
-  throw new DiscoveryError(
-    `host_network must be boolean value: strconv.ParseBool: parsing ${quoteGo(text)}: invalid syntax`,
+/** Returns `undefined` for a pod that is not ready, or lacks an IP or a valid port. */
+function joinAddress(pod: unknown, network: keyof typeof networks): string | undefined {
+  const fields = networks[network];
+  const ip = textAt(pod, "status", fields.ip);
+  const isUnready = listAt(pod, "status", "conditions").some(
+    (condition) => at(condition, "type") === "Ready" && at(condition, "status") !== "True",
   );
-}
+  if (ip === "" || isUnready || at(pod, "status", "phase") !== "Running") return undefined;
 
-const portAnnotation = "consul.hashicorp.com/auto-join-port";
+  const nameOrNumber = textAt(pod, "metadata", "annotations", "consul.hashicorp.com/auto-join-port");
+  if (nameOrNumber === "") return ip;
 
-/** Returns the pod's join address, or nothing if it is not ready or has none. */
-function podAddress(pod: unknown, onHost: boolean): readonly string[] {
-  const isWaiting = listAt(pod, "status", "conditions").some(
-    (condition) => textAt(condition, "type") === "Ready" && textAt(condition, "status") !== "True",
-  );
-  if (textAt(pod, "status", "phase") !== "Running" || isWaiting) return [];
-  const address = textAt(pod, "status", onHost ? "hostIP" : "podIP");
-  const wanted = textAt(pod, "metadata", "annotations", portAnnotation);
-  if (address === "" || wanted === "") return nonEmpty(address);
-  const port = portOf(pod, wanted, onHost);
-  return port === undefined ? [] : [renderHostPort(address, port)];
-}
-
-/** Resolves a named container port or a port number. */
-function portOf(pod: unknown, wanted: string, onHost: boolean): number | undefined {
-  const named = listAt(pod, "spec", "containers")
+  const declared = listAt(pod, "spec", "containers")
     .flatMap((container) => listAt(container, "ports"))
-    .filter((port) => textAt(port, "name") === wanted)
-    .map((port) => Number(at(port, onHost ? "hostPort" : "containerPort") ?? 0))
-    .find((port) => port > 0);
-  const port = named ?? Number(wanted);
-  return Number.isInteger(port) && port > 0 && port < 65_536 ? port : undefined;
+    .filter((entry) => at(entry, "name") === nameOrNumber)
+    .map((entry) => at(entry, fields.port))
+    // `Number` throws for an object whose `toString` is data.
+    .map((value) => (typeof value === "object" ? 0 : Number(value)));
+  const port = declared.find((number) => number > 0) ?? Number(nameOrNumber);
+  return Number.isInteger(port) && port >= 1 && port <= 65_535 ? renderHostPort(ip, port) : undefined;
 }

@@ -62,3 +62,17 @@ test("seeded pods give the recorded addresses", async () => {
     32c7859175a69295"
   `);
 });
+
+test("a port that is an object hides no other pod", async () => {
+  const pod = (containerPort: unknown): unknown => ({
+    metadata: { annotations: { "consul.hashicorp.com/auto-join-port": "lan" } },
+    spec: { containers: [{ ports: [{ name: "lan", containerPort }] }] },
+    status: { phase: "Running", podIP: "10.1.0.1" },
+  });
+  const host = fakeCloudHost({
+    env: { KUBERNETES_SERVICE_HOST: "k8s.test", KUBERNETES_SERVICE_PORT: "443" },
+    files: { [`${folder}/token`]: "token", [`${folder}/ca.crt`]: "PEM" },
+    answers: { [url]: { items: [pod({ toString: 1 }), pod(8301)] } },
+  });
+  expect(await discoverAddresses("provider=k8s kubeconfig=/none", host)).toEqual(["10.1.0.1:8301"]);
+});
