@@ -6,7 +6,7 @@ import type { AgentTls } from "../../runtime/tls/agent-tls.ts";
 import { isServer, joinAddresses } from "../../wire/gossip/agent-tags.ts";
 import { connectCaSign } from "../../wire/rpc/connect-ca-methods.ts";
 import { pushedCertificate, pushedRoots, type AutoConfigResponse } from "../../wire/structs/auto-config.ts";
-import { certificateRequest, hasOtherNames, issuedTls, persistAutoConfig } from "../client/auto-config.ts";
+import { certificateRequest, hasOtherNames, issuedTls, storeResponse } from "../client/auto-config.ts";
 import { followRoots, type AgentIdentity, type RenewalDeps } from "./follow-roots.ts";
 
 export interface AutoConfigRenewalDeps extends RenewalDeps {
@@ -35,7 +35,7 @@ export function renewCertificates(
   const persist = (): Promise<void> =>
     writer.run(async () => {
       try {
-        await persistAutoConfig(config, refreshed(deps, known));
+        await storeResponse(config, refreshed(deps, known));
         hasFailed = false;
       } catch (error) {
         log[hasFailed ? "debug" : "warn"]("failed to store the auto-config response", {

@@ -2,18 +2,18 @@
  * `auto_config`: a client presents an intro token to the servers and receives its configuration and certificate.
  *
  * This runs before the rest of the agent, which may not know its datacenter or gossip key yet. The response is
- * persisted in the data directory, so the token needs to be valid only once. Source: Consul's auto-config package.
+ * persisted in the data directory, so the token needs to be valid only once.
  */
 import { join } from "node:path";
 import type { Config } from "../../config/config.ts";
 import type { LoadedConfig } from "../../config/load.ts";
-import { addedJitter, Backoff } from "../../lib/async/backoff.ts";
+import { addedJitter, backoffMs } from "../../lib/async/backoff.ts";
+import { retry } from "../../lib/async/retry.ts";
 import type { Clock } from "../../lib/clock.ts";
-import { DecodeError, ProconsulError } from "../../lib/errors.ts";
+import { DecodeError, messageOf, ProconsulError } from "../../lib/errors.ts";
 import { parseIp, unpackIp } from "../../lib/ip.ts";
 import type { Log } from "../../lib/log.ts";
 import { hostPort, parseHostPort, type Net, type NetAddress } from "../../lib/net.ts";
-import { pause } from "../../lib/async/pause.ts";
 import { renderSpiffeId } from "../../domain/spiffe.ts";
 import { parseToken } from "../../domain/token-text.ts";
 import { callOnce } from "../../rpc/single-call.ts";
@@ -26,10 +26,15 @@ import { readLeaf } from "../../wire/x509/read-leaf.ts";
 import { resolveJoinAddresses } from "../gossip/cloud-join.ts";
 import { fromBindAddress } from "../rpc-source.ts";
 
-const callTimeoutMs = 30_000;
-const retryPolicy = { firstMs: 1_000, maxMs: 60_000 };
-/** The file holds credentials that allow impersonating the agent. */
-const fileMode = 0o600;
+/** In the data directory. Consul reads and writes it too. */
+const fileName = "auto-config.json";
+const backoff = { firstMs: 1_000, maxMs: 60_000 };
+/** Limit of connecting, and again of the call. */
+const timeoutMs = 30_000;
+
+class IntroductionError extends ProconsulError {
+  readonly code = "introduction";
+}
 
 export interface AutoConfigDeps {
   readonly config: Config;
@@ -47,11 +52,6 @@ export interface Enrolment {
   readonly loadWith: (response: AutoConfigResponse) => Promise<LoadedConfig>;
 }
 
-/** The intro token is unavailable, or the servers' response is unusable. */
-class AutoConfigError extends ProconsulError {
-  readonly code = "introduction";
-}
-
 /**
  * Returns the persisted response if its certificate is still valid. Otherwise retries until a server responds. Returns
  * `undefined` if `signal` aborts.
@@ -60,23 +60,105 @@ export async function getConfigured(
   deps: AutoConfigDeps,
   signal: AbortSignal,
 ): Promise<AutoConfigResponse | undefined> {
-  const { config, clock, log, random } = deps;
-  const stored = await readPersisted(deps);
+  const { config, clock, log } = deps;
+  const stored = await loadResponse(deps);
   if (stored !== undefined) return stored;
+
   log.info("retrieving initial agent auto configuration remotely");
+  // All rounds share it, since it suppresses repeated log lines.
   const tls = new AgentTls(config, log.named("tlsutil"));
-  const backoff = new Backoff(retryPolicy, addedJitter(random));
-  while (!signal.aborted) {
-    try {
-      const response = await requestFromServers(deps, tls, signal);
-      await persistAutoConfig(config, response);
-      return response;
-    } catch (error) {
-      if (signal.aborted) break;
-      if (!(error instanceof ProconsulError)) throw error;
-      log.error(error.message);
-      await pause(clock, backoff.nextMs(), signal);
+  const jitter = addedJitter((limit) => deps.random(limit));
+  const policy = {
+    clock,
+    signal,
+    isRetryable: (error: unknown) => error instanceof ProconsulError,
+    retryMs: (count: number) => backoffMs(backoff, count, jitter),
+    onRetry: (error: unknown) => log.error(messageOf(error)),
+  };
+  try {
+    const response = await retry(policy, () => runRound(deps, tls, signal));
+    return signal.aborted ? undefined : response;
+  } catch (error) {
+    if (signal.aborted) return undefined;
+    throw error;
+  }
+}
+
+/** Tries each address of each server in turn, with a new key. Stores and returns the first complete response. */
+async function runRound(
+  deps: AutoConfigDeps,
+  tls: AgentTls,
+  signal: AbortSignal,
+): Promise<AutoConfigResponse> {
+  const { config, clock, log } = deps;
+  const JWT = await loadToken(config);
+  const { key, request: CSR } = await certificateRequest(config);
+  const request = AutoConfigRequest.make({ Datacenter: config.datacenter, Node: config.nodeName, JWT, CSR });
+
+  const call = async (to: NetAddress): Promise<AutoConfigResponse> => {
+    signal.throwIfAborted();
+    log.debug("making AutoConfig.InitialConfiguration RPC", { addr: hostPort(to) });
+    const connection = await tls.connectUncertified(fromBindAddress(deps.net, config), to, { timeoutMs });
+    const reply = await callOnce(connection, clock, {
+      method: autoConfigInitial,
+      request,
+      timeoutMs,
+      signal,
+    });
+    if (reply.Config === null || reply.Certificate === null) {
+      throw new IntroductionError("the server issued no certificate (connect.enabled)");
     }
+    return { ...reply, Certificate: { ...reply.Certificate, PrivateKeyPEM: key } };
+  };
+  const orLog = <T>(addr: string, work: Promise<T>): Promise<T | undefined> =>
+    work.catch((error: unknown) => {
+      if (signal.aborted || !(error instanceof ProconsulError)) throw error;
+      log.error("AutoConfig.InitialConfiguration RPC failed", { addr, error: error.message });
+      return undefined;
+    });
+
+  for (const entry of await resolveJoinAddresses({ clock, log, signal }, config.join.configServers)) {
+    for (const to of (await orLog(entry, addressesOf(deps, entry))) ?? []) {
+      const response = await orLog(hostPort(to), call(to));
+      if (response === undefined) continue;
+      await storeResponse(config, response);
+      return response;
+    }
+  }
+  throw new IntroductionError("No server successfully responded to the auto-config request");
+}
+
+async function loadToken({ settings }: Config): Promise<string> {
+  const given = settings.text("auto_config.intro_token") ?? "";
+  if (given !== "") return parseToken(given, "auto_config.intro_token");
+
+  const setting = "auto_config.intro_token_file";
+  const path = settings.text(setting) ?? "";
+  const text = await readTextIfExists(path);
+  if (text === undefined) throw new IntroductionError(`${setting}: there is no file ${path}`);
+  const token = parseToken(text, `${setting}: ${path}`);
+  if (token === "") throw new IntroductionError(`${setting}: ${path} is empty`);
+  return token;
+}
+
+/** Returns the stored response, unless it is missing, damaged or expired. */
+async function loadResponse({ config, clock, log }: AutoConfigDeps): Promise<AutoConfigResponse | undefined> {
+  if (config.dataDir === undefined) return undefined;
+  const path = join(config.dataDir, fileName);
+  const text = await readTextIfExists(path);
+  if (text === undefined) return undefined;
+
+  try {
+    const response = AutoConfigResponse.json.parse(parseJsonText(text), "");
+    if (response?.Certificate && (response.Certificate.ValidBefore ?? 0) > clock.wallMs()) {
+      log.info("read persisted configuration", { path });
+      return response;
+    }
+    log.warn("the persisted configuration has expired: requesting a new one from the servers", { path });
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+    // The decoder's message may quote credentials.
+    log.warn("the persisted configuration cannot be read: requesting a new one from the servers", { path });
   }
   return undefined;
 }
@@ -93,85 +175,11 @@ export function issuedTls({ Config: pushed, CARoots: roots, ...response }: AutoC
 }
 
 /** Persists a response for the next start. Rejects if the file cannot be written. */
-export async function persistAutoConfig(config: Config, response: AutoConfigResponse): Promise<void> {
-  const path = fileOf(config);
-  if (path === undefined) return;
+export async function storeResponse(config: Config, response: AutoConfigResponse): Promise<void> {
+  if (config.dataDir === undefined) return;
+  const path = join(config.dataDir, fileName);
   const text = `${JSON.stringify(AutoConfigResponse.json.render(response), undefined, 3)}\n`;
-  await replaceFile(path, { aside: `${path}.tmp`, text, mode: fileMode });
-}
-
-function fileOf({ dataDir }: Config): string | undefined {
-  return dataDir === undefined ? undefined : join(dataDir, "auto-config.json");
-}
-
-async function readPersisted({
-  config,
-  clock,
-  log,
-}: AutoConfigDeps): Promise<AutoConfigResponse | undefined> {
-  const path = fileOf(config);
-  const text = path === undefined ? undefined : await readTextIfExists(path);
-  if (text === undefined) return undefined;
-  try {
-    const stored = AutoConfigResponse.json.parse(parseJsonText(text), "") ?? undefined;
-    if ((stored?.Certificate?.ValidBefore ?? 0) > clock.wallMs()) {
-      log.info("read persisted configuration", { path });
-      return stored;
-    }
-    log.warn("the persisted configuration has expired: requesting a new one from the servers", { path });
-  } catch (error) {
-    if (!(error instanceof DecodeError)) throw error;
-    // Omit the decoder's message, which may quote secrets from the file.
-    log.warn("the persisted configuration cannot be read: requesting a new one from the servers", { path });
-  }
-  return undefined;
-}
-
-/** Returns the first successful response. Logs each failure, and rejects if all servers fail. */
-async function requestFromServers(
-  deps: AutoConfigDeps,
-  tls: AgentTls,
-  signal: AbortSignal,
-): Promise<AutoConfigResponse> {
-  const { config, clock, log } = deps;
-  const net = fromBindAddress(deps.net, config);
-  const { key, request } = await buildRequest(config);
-  const logFailure = (addr: string, error: unknown): readonly never[] => {
-    if (!(error instanceof ProconsulError)) throw error;
-    log.error("AutoConfig.InitialConfiguration RPC failed", { addr, error: error.message });
-    return [];
-  };
-
-  for (const address of await resolveJoinAddresses({ clock, log, signal }, config.join.configServers)) {
-    for (const server of await addressesOf(deps, address).catch((error: unknown) =>
-      logFailure(address, error),
-    )) {
-      try {
-        signal.throwIfAborted();
-        log.debug("making AutoConfig.InitialConfiguration RPC", { addr: hostPort(server) });
-        const connection = await tls.connectUncertified(net, server, { timeoutMs: callTimeoutMs });
-        const call = { method: autoConfigInitial, request, timeoutMs: callTimeoutMs, signal };
-        const response = await callOnce(connection, clock, call);
-        if (response.Config === null || response.Certificate === null) {
-          throw new AutoConfigError("the server issued no certificate (connect.enabled)");
-        }
-        return { ...response, Certificate: { ...response.Certificate, PrivateKeyPEM: key } };
-      } catch (error) {
-        logFailure(hostPort(server), error);
-      }
-    }
-  }
-
-  throw new AutoConfigError("No server successfully responded to the auto-config request");
-}
-
-async function buildRequest(
-  config: Config,
-): Promise<{ readonly key: string; readonly request: AutoConfigRequest }> {
-  const token = await introToken(config);
-  const { key, request: signing } = await certificateRequest(config);
-  const given = { Datacenter: config.datacenter, Node: config.nodeName, JWT: token, CSR: signing };
-  return { key, request: AutoConfigRequest.make(given) };
+  await replaceFile(path, { aside: `${path}.tmp`, text, mode: 0o600 });
 }
 
 /** Generates a private key and a CSR. The servers fill in the trust domain. */
@@ -214,17 +222,6 @@ export function hasOtherNames(config: Config, pem: string): boolean {
     if (!(error instanceof DecodeError)) throw error;
     return false;
   }
-}
-
-async function introToken({ settings }: Config): Promise<string> {
-  const given = settings.text("auto_config.intro_token") ?? "";
-  if (given !== "") return parseToken(given, "auto_config.intro_token");
-  const path = settings.text("auto_config.intro_token_file") ?? "";
-  const text = await readTextIfExists(path);
-  if (text === undefined) throw new AutoConfigError(`auto_config.intro_token_file: there is no file ${path}`);
-  const token = parseToken(text, `auto_config.intro_token_file: ${path}`);
-  if (token === "") throw new AutoConfigError(`auto_config.intro_token_file: ${path} is empty`);
-  return token;
 }
 
 /** Resolves an RPC address, whose port is optional. */

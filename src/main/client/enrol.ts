@@ -17,7 +17,7 @@ import {
   addressesOf,
   getConfigured,
   issuedTls,
-  persistAutoConfig,
+  storeResponse,
   type AutoConfigDeps,
   type Enrolment,
 } from "./auto-config.ts";
@@ -45,7 +45,7 @@ export async function enrol(
 
   const next = withPolicy(response, adoption.policy);
   log.info("adopted the servers' stricter ACL settings");
-  await persistAutoConfig(config, next).catch((error: unknown) =>
+  await storeResponse(config, next).catch((error: unknown) =>
     log.warn("failed to store the auto-config response", { error: messageOf(error) }),
   );
   return next;
