@@ -8,6 +8,11 @@ import { getSystemMetadata } from "../../state/cluster/system-metadata.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
 import { anonymousId } from "../../domain/well-known-names.ts";
 import { recordCases } from "../../lib/testing/recorded.ts";
+import { silentLog } from "../../lib/log.ts";
+import { settled } from "../../lib/testing/manual-clock.ts";
+import { rejection } from "../../lib/testing/rejection.ts";
+import { RpcError } from "../../wire/rpc/method.ts";
+import { AclMaintenance } from "./acl-maintenance.ts";
 import { runMaintenanceCase } from "./testing/maintenance-cases.ts";
 
 const minute = 60e9;
@@ -65,6 +70,28 @@ test("built-in policies and tokens are recreated after restoring a snapshot with
   const short = await world.token({ ExpirationTTL: minute });
   await world.clock.pass(60_001);
   expect(aclTokens.get(world.store, short.AccessorID)).toBeUndefined();
+});
+
+test("the next reload writes the initial token that a start failed to write", async () => {
+  const { context, store } = await AclWorld.open();
+  const secret = "cccccccc-0000-4000-8000-000000000000";
+  let isFailing = true;
+  const propose = (command: Uint8Array): Promise<unknown> =>
+    isFailing ? Promise.reject(new RpcError("timed out")) : context.consensus.propose(command);
+  const consensus = Object.create(context.consensus, {
+    propose: { value: propose },
+  }) as typeof context.consensus;
+  const maintenance = new AclMaintenance({
+    context: { ...context, consensus },
+    log: silentLog,
+    initialManagement: () => secret,
+  });
+  expect(await rejection(maintenance.start())).toThrow("timed out");
+
+  isFailing = false;
+  maintenance.initialTokenChanged();
+  await settled();
+  expect(aclTokens.byAlias(store, secret)?.Description).toBe("Initial Management Token");
 });
 
 test("seeded terms give the recorded log entries and messages", async () => {

@@ -1,30 +1,26 @@
-/**
- * The leader's ACL tasks: creates the built-in policies and tokens, rotates the server management token, and reaps
- * expired tokens. Source: Consul's leader.go.
- */
+/** The leader's ACL tasks. */
 import { anonymousSecret } from "../../acl/access.ts";
-import {} from "../../acl/authorizer.ts";
 import { policyHash, tokenHash } from "../../acl/hashes.ts";
-import { builtInPolicies, type BuiltInPolicy } from "../../acl/rules/built-in.ts";
-import { aclPolicies, aclTokens, bootstrapIndex, findTokenBySecret } from "../../state/acl/tables.ts";
+import { builtInPolicies } from "../../acl/rules/built-in.ts";
+import { anonymousId } from "../../domain/well-known-names.ts";
 import { aclWrites, proposeAcl } from "../../fsm/acl/acl-writes.ts";
 import { propose } from "../../fsm/propose.ts";
 import { systemMetadataCommand } from "../../fsm/system-commands.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
+import { aclPolicies, aclTokens, bootstrapIndex, findTokenBySecret } from "../../state/acl/tables.ts";
 import { exactOfMs } from "../../wire/schema/time.ts";
 import { AclPolicy, AclToken } from "../../wire/structs/acl.ts";
 import { SystemMetadataEntry, SystemMetadataRequest } from "../../wire/structs/operator.ts";
+import type { RootContext } from "../context.ts";
+import { unlessRefused } from "../refused.ts";
 import { managementToken } from "./bootstrap.ts";
 import { freshId, hasLocalTokens, isPrimary, isUuid } from "./common.ts";
 import { serverTokenKey } from "./local-access.ts";
 import { closeReplicatedBootstrap } from "./replication/promotion.ts";
-import { isInUse } from "./token-writer.ts";
-import type { RootContext } from "../context.ts";
-import { unlessRefused } from "../refused.ts";
 import type { AclReplicator } from "./replication/replicator.ts";
 import { TokenReaper } from "./token-reaper.ts";
-import { anonymousId } from "../../domain/well-known-names.ts";
+import { isInUse } from "./token-writer.ts";
 
 export interface AclMaintenanceDeps {
   readonly context: RootContext;
@@ -38,10 +34,11 @@ export interface AclMaintenanceDeps {
 export class AclMaintenance {
   readonly #deps: AclMaintenanceDeps;
   readonly #reaper: TokenReaper | undefined;
-  /** Counts `stop` calls, to detect a loss of leadership during `start`. */
-  #ends = 0;
-  /** The latest write of the initial token in this leadership. Two at once could give a secret two tokens. */
-  #initialWrite: Promise<void> | undefined;
+  /** Last queued write of the initial token. Two at once could give one secret two tokens. */
+  #initialWrite = Promise.resolve();
+  /** Counts stops, so that a `start` notices one that came while it waited. */
+  #generation = 0;
+  #followsReloads = false;
 
   constructor(deps: AclMaintenanceDeps) {
     this.#deps = deps;
@@ -51,84 +48,100 @@ export class AclMaintenance {
     this.#reaper = new TokenReaper({ context, log, localities });
   }
 
-  /**
-   * Starts or restarts once this server is leader and has applied all earlier entries. Rejects if a Raft proposal
-   * fails.
-   */
+  /** Writes the required rows and starts the tasks. Call it once the leader has applied all earlier entries. */
   async start(): Promise<void> {
-    const { context, log } = this.#deps;
+    const { context, log, copy } = this.#deps;
     if (context.access === undefined) return;
     this.stop();
-    const ends = this.#ends;
+    const generation = this.#generation;
+    const isCurrent = (): boolean => generation === this.#generation;
+
+    // promotion.ts recognizes a primary's log by the order of these entries.
     if (isPrimary(context)) {
       await closeReplicatedBootstrap(context, log);
-      for (const policy of builtInPolicies) await this.#writePolicy(policy);
-      const writing = this.#writeInitialToken();
-      if (ends === this.#ends) this.#initialWrite = writing;
-      await writing;
-      await this.#writeAnonymousToken();
+      await writeBuiltInPolicies(this.#deps);
+      if (isCurrent()) this.#followsReloads = true;
+      const write = (): Promise<void> => writeInitialToken(this.#deps);
+      this.#initialWrite = this.#initialWrite.then(write, write);
+      await this.#initialWrite;
+      await writeAnonymousToken(this.#deps);
     }
-    if (ends === this.#ends) this.#deps.copy?.start();
+    if (isCurrent()) copy?.start();
+
     const Entry = SystemMetadataEntry.make({ Key: serverTokenKey, Value: context.uuid() });
-    const body = SystemMetadataRequest.make({ Op: "upsert", Entry });
-    await propose(context.consensus, systemMetadataCommand, body);
-    if (ends === this.#ends) this.#reaper?.start();
+    await propose(
+      context.consensus,
+      systemMetadataCommand,
+      SystemMetadataRequest.make({ Op: "upsert", Entry }),
+    );
+    if (isCurrent()) this.#reaper?.start();
   }
 
-  /** Creates the initial management token that a reload has brought, if this server leads the primary datacenter. */
+  /** Creates the initial management token of a reloaded configuration, on the primary's leader. Logs a failure. */
   initialTokenChanged(): void {
-    this.#initialWrite = this.#initialWrite
-      ?.then(() => this.#writeInitialToken())
-      .catch((error: unknown) =>
-        this.#deps.log.error("failed to create the initial management token", { error: messageOf(error) }),
-      );
+    if (!this.#followsReloads) return;
+    const write = (): Promise<void> => writeInitialToken(this.#deps);
+    const report = (error: unknown): void =>
+      this.#deps.log.error("failed to create the initial management token", { error: messageOf(error) });
+    // Only the write of `start` rejects. The last of the queued reloads repeats it.
+    const recover = async (error: unknown): Promise<void> => {
+      report(error);
+      if (this.#initialWrite === queued) await write();
+    };
+    const queued = this.#initialWrite.then(write, recover).catch(report);
+    this.#initialWrite = queued;
   }
 
-  /** Safe to call without `start`. */
   stop(): void {
-    this.#ends += 1;
-    this.#initialWrite = undefined;
+    this.#generation += 1;
+    this.#followsReloads = false;
     this.#reaper?.stop();
     this.#deps.copy?.stop();
   }
+}
 
-  /** Writes a built-in policy if it is missing or its rules differ. Keeps a user-set name and description. */
-  async #writePolicy({ id: ID, name, description, rules: Rules }: BuiltInPolicy): Promise<void> {
-    const { context, log } = this.#deps;
-    const before = aclPolicies.get(context.store, ID);
-    if (before?.Rules === Rules) return;
-    const { Name, Description } = before ?? { Name: name, Description: description };
-    const policy = AclPolicy.make({ ID, Name, Description, Rules });
+/** Writes those that are missing or have other rules. A user's name and description stay. */
+async function writeBuiltInPolicies({ context, log }: AclMaintenanceDeps): Promise<void> {
+  for (const { id, name, description, rules } of builtInPolicies) {
+    const stored = aclPolicies.get(context.store, id);
+    if (stored?.Rules === rules) continue;
+
+    const { Name, Description } = stored ?? { Name: name, Description: description };
+    const policy = AclPolicy.make({ ID: id, Name, Description, Rules: rules });
     const Policies = [{ ...policy, Hash: policyHash(policy) }];
     unlessRefused(await proposeAcl(context.consensus, aclWrites.setPolicies, { Policies }));
     log.info(`Created ACL '${Name}' policy`);
   }
+}
 
-  async #writeInitialToken(): Promise<void> {
-    const { context, log, initialManagement } = this.#deps;
-    const { store, consensus } = context;
-    const SecretID = initialManagement();
-    if (SecretID === "") return;
-    if (!isUuid(SecretID)) log.warn("Configuring a non-UUID management token is deprecated");
-    if (findTokenBySecret(store, SecretID) !== undefined) return;
-    const Description = "Initial Management Token";
-    const AccessorID = freshId(context, (id) => isInUse(store, id));
-    const Token = managementToken(context, { AccessorID, SecretID, Description });
-    const isFirst = store.maxIndex(bootstrapIndex) === 0;
-    const refusal = isFirst
-      ? await proposeAcl(consensus, aclWrites.bootstrap, { Token })
-      : await proposeAcl(consensus, aclWrites.setTokens, { Tokens: [Token] });
-    unlessRefused(refusal);
-    log.info("Created ACL token from configuration", { description: Description });
-  }
+/** Writes the configured token if it is missing, which also closes an open bootstrap. */
+async function writeInitialToken({ context, log, initialManagement }: AclMaintenanceDeps): Promise<void> {
+  const { store, consensus } = context;
+  const SecretID = initialManagement();
+  if (SecretID === "") return;
+  if (!isUuid(SecretID)) log.warn("Configuring a non-UUID management token is deprecated");
+  if (findTokenBySecret(store, SecretID) !== undefined) return;
 
-  async #writeAnonymousToken(): Promise<void> {
-    const { context, log } = this.#deps;
-    if (aclTokens.byAlias(context.store, anonymousSecret) !== undefined) return;
-    const given = { AccessorID: anonymousId, SecretID: anonymousSecret, Description: "Anonymous Token" };
-    const token = AclToken.make({ ...given, CreateTime: exactOfMs(context.clock.wallMs()) });
-    const Tokens = [{ ...token, Hash: tokenHash(token) }];
-    unlessRefused(await proposeAcl(context.consensus, aclWrites.setTokens, { Tokens }));
-    log.info("Created ACL anonymous token from configuration");
-  }
+  const AccessorID = freshId(context, (id) => isInUse(store, id));
+  const Token = managementToken(context, { AccessorID, SecretID, Description: "Initial Management Token" });
+  const write =
+    store.maxIndex(bootstrapIndex) === 0
+      ? proposeAcl(consensus, aclWrites.bootstrap, { Token })
+      : proposeAcl(consensus, aclWrites.setTokens, { Tokens: [Token] });
+  unlessRefused(await write);
+  log.info("Created ACL token from configuration", { description: Token.Description });
+}
+
+async function writeAnonymousToken({ context, log }: AclMaintenanceDeps): Promise<void> {
+  if (aclTokens.byAlias(context.store, anonymousSecret) !== undefined) return;
+
+  const token = AclToken.make({
+    AccessorID: anonymousId,
+    SecretID: anonymousSecret,
+    Description: "Anonymous Token",
+    CreateTime: exactOfMs(context.clock.wallMs()),
+  });
+  const Tokens = [{ ...token, Hash: tokenHash(token) }];
+  unlessRefused(await proposeAcl(context.consensus, aclWrites.setTokens, { Tokens }));
+  log.info("Created ACL anonymous token from configuration");
 }
