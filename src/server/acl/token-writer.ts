@@ -15,7 +15,7 @@ import type { ScopedContext, ServerContext } from "../context.ts";
 import { checkRowSize } from "../namespaces/row-limits.ts";
 import { unlessRefused } from "../refused.ts";
 import { freshId, hasLocalTokens, isPrimary } from "./common.ts";
-import { checkGrantsFit, normalizeNodeIdentities, normalizeServiceIdentities } from "./identities.ts";
+import { checkGrantsFit, storedNodeIdentities, storedServiceIdentities } from "./identities.ts";
 import { linkedRows, resolveLinks, withTokenLinkNames } from "./links.ts";
 import { normalizeTemplatedPolicies } from "./templated-policies.ts";
 import { draftToken, type TokenWrite } from "./token-rules/token-rules.ts";
@@ -110,8 +110,8 @@ function withResolvedGrants(scope: Scope, draft: AclToken, previous: AclToken | 
     ...draft,
     Roles: resolveLinks(scope, draft.Roles, { table: aclRoles, what: "role" }),
     Policies: resolveLinks(scope, draft.Policies, { table: aclPolicies, what: "policy" }),
-    ServiceIdentities: normalizeServiceIdentities(draft.ServiceIdentities, holder),
-    NodeIdentities: normalizeNodeIdentities(draft.NodeIdentities, holder),
+    ServiceIdentities: storedServiceIdentities(draft.ServiceIdentities, holder),
+    NodeIdentities: storedNodeIdentities(draft.NodeIdentities, holder),
     TemplatedPolicies: normalizeTemplatedPolicies(draft, previous),
   };
 

@@ -4,7 +4,7 @@ import { sortedFields } from "../../../lib/testing/sorted-fields.ts";
 import { StateStore } from "../../../state/store/store.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";
 import { AclRole, type AclNodeIdentity, type AclServiceIdentity } from "../../../wire/structs/acl.ts";
-import { checkGrantsFit, normalizeNodeIdentities, normalizeServiceIdentities } from "../identities.ts";
+import { checkGrantsFit, storedNodeIdentities, storedServiceIdentities } from "../identities.ts";
 
 function randomList<T>(draw: Draw, make: () => T): readonly (T | null)[] | null {
   if (draw.chance(1, 8)) return null;
@@ -53,8 +53,8 @@ export function runIdentityCase(draw: Draw, record: Recorder): void {
   const services = randomList(draw, () => randomService(draw));
   const nodes = randomList(draw, () => randomNode(draw));
   record("identities", holder, services, nodes);
-  recordOutcome(record, "services accepted", () => normalizeServiceIdentities(services, holder));
-  recordOutcome(record, "nodes accepted", () => normalizeNodeIdentities(nodes, holder));
+  recordOutcome(record, "services accepted", () => storedServiceIdentities(services, holder));
+  recordOutcome(record, "nodes accepted", () => storedNodeIdentities(nodes, holder));
 
   const namespace = draw.mostly("team", [""]);
   const serviceCount = draw.mostly(1, [0, 509, 513]);
