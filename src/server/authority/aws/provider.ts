@@ -1,7 +1,8 @@
 /**
  * The AWS Private CA provider. Uses the configured CA, or creates one and stores its ARN in the provider state. Source:
- * AWS Private CA's API reference, and Consul's provider_aws.go.
+ * AWS Private CA's API reference.
  */
+import { partitionOf } from "../../../aws/partitions.ts";
 import * as codes from "../../../domain/errors/codes.ts";
 import {
   CaSettingsError,
@@ -9,31 +10,26 @@ import {
   commonSettings,
   type CommonCaSettings,
 } from "../../../config/build/ca-settings.ts";
-import { partitionOf } from "../../../aws/partitions.ts";
-import { messageOf } from "../../../lib/errors.ts";
-import { pause } from "../../../lib/async/pause.ts";
 import { renderSpiffeId, trustDomainOf } from "../../../domain/spiffe.ts";
-import { stringMember } from "../../../lib/text/json-path.ts";
+import { pause } from "../../../lib/async/pause.ts";
+import { messageOf } from "../../../lib/errors.ts";
+import { at, stringMember, textAt } from "../../../lib/text/json-path.ts";
 import type { JsonObject } from "../../../wire/schema/codec.ts";
 import type { ParsedCsr } from "../../../wire/x509/requests.ts";
-import { checkIntermediateRequest } from "../intermediate-rules.ts";
 import { CaError } from "../ca-store.ts";
-import { caCommonName } from "../names.ts";
 import type { ExternalProviderDeps } from "../external.ts";
+import { checkIntermediateRequest } from "../intermediate-rules.ts";
+import { caCommonName } from "../names.ts";
 import type { ActiveConfig, CaProvider, ProviderConfig, ProviderState } from "../provider.ts";
 import { withLineEnd } from "../roots.ts";
 import { AwsClient, AwsError } from "./client.ts";
 
-const templates = {
-  root: "RootCACertificate",
-  intermediate: "SubordinateCACertificate_PathLen0",
-  leaf: "EndEntityCertificate",
-} as const;
 const dayMs = 86_400_000;
 const arnKey = "CA_ARN";
-/** Polling intervals; AWS completes operations asynchronously. */
-const pollsMs = [100, 200, 500, 1_000, 3_000, 5_000] as const;
-const pollTimeoutMs = 120_000;
+/** Pauses before the first polls, and before all later ones. */
+const firstPausesMs = [100, 200, 500, 1_000, 3_000];
+const laterPauseMs = 5_000;
+const waitMsMax = 120_000;
 
 interface AwsSettings extends CommonCaSettings {
   readonly existingArn: string;
@@ -74,8 +70,9 @@ export class AwsProvider implements CaProvider {
   static async open(deps: ExternalProviderDeps, config: ProviderConfig): Promise<AwsProvider> {
     const arn = awsSettings(config.settings).existingArn || (config.state?.[arnKey] ?? "");
     const provider = new AwsProvider(deps, config, await AwsClient.open(deps, arn));
+    provider.#arn = arn;
     try {
-      await provider.#ensure(arn);
+      await provider.#advanceFrom(await (arn === "" ? provider.#create() : provider.#status()));
     } catch (error) {
       await provider.abandon();
       throw error;
@@ -87,131 +84,33 @@ export class AwsProvider implements CaProvider {
     return this.#arn === "" ? null : { [arnKey]: this.#arn };
   }
 
-  async #ensure(arn: string): Promise<void> {
-    this.#arn = arn || (await this.#create());
-    const status = await this.#status();
-    if (status === "ACTIVE") return;
-    if (status !== "PENDING_CERTIFICATE") {
-      throw new CaError(`the configured PCA is not active: status is ${status}`);
-    }
-    if (!this.#config.isPrimary) return;
-    const certificate = await this.#issue(await this.#ownRequest(), templates.root, this.#settings.rootTtlMs);
-    await this.#call("ImportCertificateAuthorityCertificate", { Certificate: base64(certificate) });
-  }
-
-  async #create(): Promise<string> {
-    const { clusterId, datacenter, isPrimary } = this.#config;
-    const { key } = this.#settings;
-    const uniqueId = this.#deps.uuid();
-    this.#mayHaveCreated = true;
-    const made = await this.#client.call("CreateCertificateAuthority", {
-      CertificateAuthorityType: isPrimary ? "ROOT" : "SUBORDINATE",
-      CertificateAuthorityConfiguration: {
-        Subject: { CommonName: caCommonName({ provider: "aws", uniqueId, clusterId, isPrimary }) },
-        KeyAlgorithm: key.type === "ec" ? "EC_prime256v1" : `RSA_${key.bits}`,
-        SigningAlgorithm: this.#algorithm(),
-      },
-      RevocationConfiguration: { CrlConfiguration: { Enabled: false } },
-      IdempotencyToken: uniqueId.slice(0, 36),
-      Tags: [
-        { Key: "consul_cluster_id", Value: clusterId },
-        { Key: "consul_datacenter", Value: datacenter },
-      ],
-    });
-    this.#arn = stringMember(made, "CertificateAuthorityArn");
-    await this.#poll("Private CA", async () => ((await this.#status()) === "CREATING" ? undefined : true));
-    return this.#arn;
-  }
-
-  #algorithm(): string {
-    return this.#settings.key.type === "ec" ? "SHA256WITHECDSA" : "SHA256WITHRSA";
-  }
-
-  async #status(): Promise<string> {
-    const { CertificateAuthority: found } = await this.#call("DescribeCertificateAuthority");
-    return String((found as { readonly Status?: unknown } | undefined)?.Status);
-  }
-
   #call(action: string, more: object = {}): Promise<Readonly<Record<string, unknown>>> {
     return this.#client.call(action, { CertificateAuthorityArn: this.#arn, ...more });
   }
 
-  async #ownRequest(): Promise<string> {
-    return stringMember(await this.#call("GetCertificateAuthorityCsr"), "Csr");
-  }
-
-  async #certificates(): Promise<{ readonly certificate: string; readonly chain: string }> {
-    try {
-      const found = await this.#call("GetCertificateAuthorityCertificate");
-      const text = (name: string): string => withLineEnd(stringMember(found, name));
-      return { certificate: text("Certificate"), chain: text("CertificateChain") };
-    } catch (error) {
-      // A CA that is not signed yet has no certificate.
-      if (error instanceof AwsError && error.kind === "InvalidStateException") {
-        return { certificate: "", chain: "" };
-      }
-      throw error;
-    }
-  }
-
   async root(): Promise<string> {
     if (!this.#config.isPrimary) throw new CaError("provider is not the root certificate authority");
-    return (await this.#certificates()).certificate;
+    return this.signingCertificate();
   }
 
   async signingCertificate(): Promise<string> {
-    return (await this.#certificates()).certificate;
-  }
-
-  sign({ pem }: ParsedCsr): Promise<string> {
-    return this.#issue(pem, templates.leaf, this.#settings.leafTtlMs);
-  }
-
-  signIntermediate(request: ParsedCsr): Promise<string> {
-    const host = trustDomainOf(this.#config.clusterId);
-    checkIntermediateRequest(request, renderSpiffeId({ kind: "signing", host }));
-    return this.#issue(request.pem, templates.intermediate, this.#settings.intermediateTtlMs);
-  }
-
-  async #issue(request: string, template: string, ttlMs: number): Promise<string> {
     try {
-      const { CertificateArn } = await this.#call("IssueCertificate", {
-        Csr: base64(request),
-        SigningAlgorithm: this.#algorithm(),
-        TemplateArn: `arn:${partitionOf(this.#client.region).id}:acm-pca:::template/${template}/V1`,
-        // A retry must not issue a second certificate: each one is billed.
-        IdempotencyToken: this.#deps.uuid(),
-        Validity: { Value: Math.max(1, Math.floor(ttlMs / dayMs)), Type: "DAYS" },
-      });
-      return await this.#poll(`certificate ${String(CertificateArn)}`, async () => {
-        const { Certificate: found } = await this.#call("GetCertificate", { CertificateArn });
-        return typeof found === "string" ? withLineEnd(found) : undefined;
-      });
+      return withLineEnd(stringMember(await this.#call("GetCertificateAuthorityCertificate"), "Certificate"));
     } catch (error) {
-      // The only limit here is the request rate. Agents retry on this message.
-      if (error instanceof AwsError && (error.isThrottling || error.kind === "LimitExceededException")) {
-        throw new CaError(codes.signRate.text, { cause: error });
-      }
+      // The CA is not signed yet.
+      if (error instanceof AwsError && error.kind === "InvalidStateException") return "";
       throw error;
     }
   }
 
-  /** Polls until `poll` has a result. */
-  async #poll<T>(what: string, poll: () => Promise<T | undefined>): Promise<T> {
-    const { clock } = this.#deps;
-    const endMs = clock.monotonicMs() + pollTimeoutMs;
-    for (let turn = 0; clock.monotonicMs() < endMs && !this.#client.stopped.aborted; turn += 1) {
-      await pause(clock, pollsMs[Math.min(turn, pollsMs.length - 1)] ?? 0, this.#client.stopped);
-      try {
-        const found = await poll();
-        if (found !== undefined) return found;
-      } catch (error) {
-        const isPending =
-          error instanceof AwsError && (error.isThrottling || error.kind === "RequestInProgressException");
-        if (!isPending) throw error;
-      }
-    }
-    throw new CaError(`gave up waiting for ${what}`);
+  sign(request: ParsedCsr): Promise<string> {
+    return this.#issue(request.pem, "EndEntityCertificate", this.#settings.leafTtlMs);
+  }
+
+  async signIntermediate(request: ParsedCsr): Promise<string> {
+    const host = trustDomainOf(this.#config.clusterId);
+    checkIntermediateRequest(request, renderSpiffeId({ kind: "signing", host }));
+    return this.#issue(request.pem, "SubordinateCACertificate_PathLen0", this.#settings.intermediateTtlMs);
   }
 
   crossSign(): Promise<string> {
@@ -219,7 +118,7 @@ export class AwsProvider implements CaProvider {
   }
 
   async requestIntermediate(): Promise<{ readonly request: string; readonly opaque: string }> {
-    return { request: await this.#ownRequest(), opaque: "" };
+    return { request: stringMember(await this.#call("GetCertificateAuthorityCsr"), "Csr"), opaque: "" };
   }
 
   async acceptIntermediate(signed: { readonly intermediate: string; readonly root: string }): Promise<void> {
@@ -259,6 +158,98 @@ export class AwsProvider implements CaProvider {
   stop(): void {
     this.#client.stop();
   }
+
+  get #algorithm(): string {
+    return this.#settings.key.type === "ec" ? "SHA256WITHECDSA" : "SHA256WITHRSA";
+  }
+
+  async #status(): Promise<string> {
+    const reply = await this.#call("DescribeCertificateAuthority");
+    return textAt(reply, "CertificateAuthority", "Status") || "undefined";
+  }
+
+  /** Returns the new CA's first status after `CREATING`. */
+  async #create(): Promise<string> {
+    const { clusterId, datacenter, isPrimary } = this.#config;
+    const { key } = this.#settings;
+    const uniqueId = this.#deps.uuid();
+    this.#mayHaveCreated = true;
+    const reply = await this.#client.call("CreateCertificateAuthority", {
+      CertificateAuthorityType: isPrimary ? "ROOT" : "SUBORDINATE",
+      CertificateAuthorityConfiguration: {
+        Subject: { CommonName: caCommonName({ provider: "aws", uniqueId, clusterId, isPrimary }) },
+        KeyAlgorithm: key.type === "ec" ? "EC_prime256v1" : `RSA_${key.bits}`,
+        SigningAlgorithm: this.#algorithm,
+      },
+      RevocationConfiguration: { CrlConfiguration: { Enabled: false } },
+      IdempotencyToken: uniqueId,
+      Tags: [
+        { Key: "consul_cluster_id", Value: clusterId },
+        { Key: "consul_datacenter", Value: datacenter },
+      ],
+    });
+    this.#arn = stringMember(reply, "CertificateAuthorityArn");
+
+    return this.#poll("Private CA", async () => {
+      const status = await this.#status();
+      return status === "CREATING" ? undefined : status;
+    });
+  }
+
+  /** Makes a CA with this status ready. A root signs itself; a subordinate waits for `acceptIntermediate`. */
+  async #advanceFrom(status: string): Promise<void> {
+    if (status === "ACTIVE") return;
+    if (status !== "PENDING_CERTIFICATE") {
+      throw new CaError(`the configured PCA is not active: status is ${status}`);
+    }
+    if (!this.#config.isPrimary) return;
+
+    const { request } = await this.requestIntermediate();
+    const root = await this.#issue(request, "RootCACertificate", this.#settings.rootTtlMs);
+    await this.#call("ImportCertificateAuthorityCertificate", { Certificate: base64(root) });
+  }
+
+  /** Orders a certificate only once, since AWS bills each. Reports AWS's limits with the text on which agents retry. */
+  async #issue(csr: string, template: string, ttlMs: number): Promise<string> {
+    try {
+      const order = await this.#call("IssueCertificate", {
+        Csr: base64(csr),
+        SigningAlgorithm: this.#algorithm,
+        TemplateArn: `arn:${partitionOf(this.#client.region).id}:acm-pca:::template/${template}/V1`,
+        IdempotencyToken: this.#deps.uuid(),
+        Validity: { Type: "DAYS", Value: Math.max(1, Math.floor(ttlMs / dayMs)) },
+      });
+      const CertificateArn = stringMember(order, "CertificateArn");
+      return await this.#poll(`certificate ${CertificateArn}`, async () => {
+        const pem = at(await this.#call("GetCertificate", { CertificateArn }), "Certificate");
+        return typeof pem === "string" ? withLineEnd(pem) : undefined;
+      });
+    } catch (error) {
+      if (!isThrottlingOr("LimitExceededException", error)) throw error;
+      throw new CaError(codes.signRate.text, { cause: error });
+    }
+  }
+
+  /** Repeats `read`, each time after a pause, until it has a result. */
+  async #poll(subject: string, read: () => Promise<string | undefined>): Promise<string> {
+    const { clock } = this.#deps;
+    const { stopped } = this.#client;
+    const endMs = clock.monotonicMs() + waitMsMax;
+    for (let count = 0; clock.monotonicMs() < endMs && !stopped.aborted; count += 1) {
+      await pause(clock, firstPausesMs[count] ?? laterPauseMs, stopped);
+      try {
+        const result = await read();
+        if (result !== undefined) return result;
+      } catch (error) {
+        if (!isThrottlingOr("RequestInProgressException", error)) throw error;
+      }
+    }
+    throw new CaError(`gave up waiting for ${subject}`);
+  }
+}
+
+function isThrottlingOr(kind: string, error: unknown): boolean {
+  return error instanceof AwsError && (error.isThrottling || error.kind === kind);
 }
 
 function base64(text: string): string {
