@@ -2,16 +2,6 @@
 import type { ConsensusServer } from "../../../ports/consensus.ts";
 import { quorumOf, type AutopilotSettings, type KnownServer } from "./autopilot-core.ts";
 
-/** Dead servers in the Raft configuration, each list sorted by ID. */
-interface DeadServers {
-  /** Failed or left in gossip. */
-  readonly failedVoters: readonly KnownServer[];
-  readonly failedNonVoters: readonly KnownServer[];
-  /** IDs unknown to gossip. */
-  readonly staleVoters: readonly string[];
-  readonly staleNonVoters: readonly string[];
-}
-
 /**
  * `remove` affects only the Raft configuration. The catalog node stays critical until gossip reaps the member, so a
  * briefly partitioned server loses its vote but not its sessions.
@@ -20,65 +10,34 @@ export type PruneAction =
   | { readonly kind: "remove"; readonly id: string }
   | { readonly kind: "keep"; readonly id: string; readonly why: string };
 
-const tooFew = "would leave fewer voters than the minimum number allowed";
-const unsafe = "removal of a majority of servers is not safe";
-
 /** Decides for each configured server that is not alive, in the order of execution. */
 export function planRemovals(
   configuration: readonly ConsensusServer[],
   known: ReadonlyMap<string, KnownServer>,
   settings: Pick<AutopilotSettings, "minQuorum" | "hasExternalLog">,
 ): PruneAction[] {
-  const voterCount = configuration.filter(({ voter }) => voter).length;
-  return pruning(deadServers(configuration, known), settings, voterCount);
-}
-
-/** Classifies the configured servers that are not alive. */
-function deadServers(
-  configuration: readonly ConsensusServer[],
-  known: ReadonlyMap<string, KnownServer>,
-): DeadServers {
-  const dead = [...configuration]
-    .sort((a, b) => (a.id < b.id ? -1 : 1))
-    .map(({ id, voter }) => ({ id, voter, server: known.get(id) }))
-    .filter(({ server }) => server?.nodeStatus !== "alive");
-  const failed = (voter: boolean): KnownServer[] =>
-    dead.flatMap((one) => (one.voter === voter && one.server !== undefined ? [one.server] : []));
-  const stale = (voter: boolean): string[] =>
-    dead.filter((one) => one.voter === voter && one.server === undefined).map(({ id }) => id);
-  return {
-    failedVoters: failed(true),
-    failedNonVoters: failed(false),
-    staleVoters: stale(true),
-    staleNonVoters: stale(false),
+  // Non-voters go first. Among voters, one that gossip still lists is the likelier to return, so it goes last.
+  const rank = ({ id, voter }: ConsensusServer): number => {
+    if (voter) return known.has(id) ? 3 : 2;
+    return known.has(id) ? 0 : 1;
   };
-}
+  const dead = configuration
+    .filter(({ id }) => known.get(id)?.nodeStatus !== "alive")
+    .toSorted((a, b) => rank(a) - rank(b) || (a.id < b.id ? -1 : 1));
 
-/**
- * Plans removals in order. Non-voters are always removed; voters only while a quorum remains, and not below
- * `minQuorum`.
- */
-function pruning(
-  dead: DeadServers,
-  settings: Pick<AutopilotSettings, "minQuorum" | "hasExternalLog">,
-  voterCount: number,
-): PruneAction[] {
-  let voters = voterCount;
-  let removalsLeft = voterCount - quorumOf(voterCount, settings);
-  const remove = (id: string): PruneAction => ({ kind: "remove", id });
-  const unlessUnsafe = (id: string): PruneAction => {
-    if (voters - 1 < settings.minQuorum) return { kind: "keep", id, why: tooFew };
-    if (removalsLeft < 1) return { kind: "keep", id, why: unsafe };
-    voters -= 1;
-    removalsLeft -= 1;
-    return remove(id);
-  };
-  return [
-    ...dead.failedNonVoters.map(({ id }) => remove(id)),
-    ...dead.staleNonVoters.map(remove),
-    ...dead.staleVoters.map(unlessUnsafe),
-    ...dead.failedVoters.map(({ id }) => unlessUnsafe(id)),
-  ];
+  let voterCount = configuration.filter(({ voter }) => voter).length;
+  const quorum = quorumOf(voterCount, settings);
+  return dead.map(({ id, voter }) => {
+    if (!voter) return { kind: "remove", id };
+    if (voterCount - 1 < settings.minQuorum) {
+      return { kind: "keep", id, why: "would leave fewer voters than the minimum number allowed" };
+    }
+    if (voterCount - 1 < quorum) {
+      return { kind: "keep", id, why: "removal of a majority of servers is not safe" };
+    }
+    voterCount -= 1;
+    return { kind: "remove", id };
+  });
 }
 
 type ServerAddress = Pick<ConsensusServer, "id" | "address">;
