@@ -1,18 +1,10 @@
 /**
  * Prepared query templates, which match every name that begins with their own.
  *
- * Every string in the service query may contain HIL expressions over the requested name. A template is rejected at
- * creation if it fails to parse, or to evaluate for its own name (the shortest possible match).
- * One that exceeds the `TextBudget` there is stored unevaluated instead, since earlier releases accept it, and its
- * lookups fail. Error messages follow Consul's prepared query templates.
+ * Apply compiles them, so all releases must accept the same templates, and refuse the others with the same text.
  */
 import { HilError } from "../../domain/hil/parse.ts";
-import {
-  HilTemplate,
-  type CheckedTemplate,
-  type HilNames,
-  type HilScope,
-} from "../../domain/hil/template.ts";
+import { HilTemplate, type CheckedTemplate, type HilScope } from "../../domain/hil/template.ts";
 import { TextBudget, TextBudgetError } from "../../domain/hil/text-budget.ts";
 import { sizeLimits, sizeProblem } from "../../domain/size-limits.ts";
 import { GoRegexp, matchCostOf } from "../../lib/go/regexp.ts";
@@ -33,14 +25,8 @@ export interface StoredQuery {
   readonly template: QueryTemplate | TemplateProblem | undefined;
 }
 
-const knownType = "name_prefix_match";
-const names: HilNames = {
-  variables: new Set(["name.full", "name.prefix", "name.suffix", "agent.segment"]),
-  functions: new Set(["match"]),
-};
-
-export function isTemplate({ Template }: PreparedQuery): boolean {
-  return Template.Type !== "";
+export function isTemplate(query: PreparedQuery): boolean {
+  return query.Template.Type !== "";
 }
 
 /** Returns the total length of a template's strings that may contain expressions. */
@@ -53,154 +39,130 @@ export function expressionLength({ Service }: PreparedQuery): number {
   return length;
 }
 
-interface Compiled {
-  readonly query: PreparedQuery;
-  readonly regexp: GoRegexp | undefined;
-  /** The strings that are not plain text, keyed by field path. */
-  readonly fields: ReadonlyMap<string, CheckedTemplate>;
-  /** Set if the template is stored unevaluated. */
-  readonly budgetProblem: TemplateProblem | undefined;
-}
-
 export class QueryTemplate {
-  readonly #compiled: Compiled;
-  readonly #matchCost: number;
+  readonly #query: PreparedQuery;
+  readonly #pattern: GoRegexp | undefined;
+  readonly #stepsPerChar: number;
+  /** The strings that are HIL, by path. */
+  readonly #expressions = new Map<string, CheckedTemplate>();
+  /** Set if the trial used up its budget. Such a template is stored, since earlier releases stored it. */
+  #overBudget: TemplateProblem | undefined;
 
-  private constructor(compiled: Compiled) {
-    this.#compiled = compiled;
-    this.#matchCost = matchCostOf(compiled.query.Template.Regexp);
+  private constructor(query: PreparedQuery, pattern: GoRegexp | undefined) {
+    this.#query = query;
+    this.#pattern = pattern;
+    this.#stepsPerChar = matchCostOf(query.Template.Regexp);
   }
 
-  /** Parses a template, and evaluates it with its own name. Apply calls it, so no size limit applies. */
   static compile(query: PreparedQuery): QueryTemplate | TemplateProblem {
     const { Type, Regexp } = query.Template;
-    if (Type !== knownType) return new TemplateProblem(`Bad Template.Type '${Type}'`);
+    if (Type !== "name_prefix_match") return new TemplateProblem(`Bad Template.Type '${Type}'`);
 
-    try {
-      const parsed = parseFields(query.Service);
-      const regexp = Regexp === "" ? undefined : GoRegexp.compile(Regexp);
-      if (regexp !== undefined && "problem" in regexp) {
-        return new TemplateProblem(`Bad Regexp: ${regexp.problem}`);
+    return orProblem(() => {
+      const parsed: (Field & { readonly hil: HilTemplate })[] = [];
+      mapStrings(query.Service, (path, text) => {
+        if (!text.includes("$")) return text;
+        parsed.push({ path, text, hil: inField("format", { path, text }, () => HilTemplate.parse(text)) });
+        return text;
+      });
+
+      const pattern = Regexp === "" ? undefined : GoRegexp.compile(Regexp);
+      if (pattern !== undefined && "problem" in pattern) {
+        throw new TemplateError(`Bad Regexp: ${pattern.problem}`);
       }
 
-      const scope = scopeOf(query, { name: query.Name, segment: "", match: () => regexp?.match(query.Name) });
-      return new QueryTemplate({ query, regexp, ...checkFields(parsed, scope) });
-    } catch (error) {
-      return problemOf(error);
-    }
+      const template = new QueryTemplate(query, pattern);
+      const trial = template.#scope(query.Name, "", undefined);
+      for (const field of parsed) {
+        inField("evaluation for", field, () => template.#add(field.path, field.hil, trial));
+      }
+      return template;
+    });
   }
 
-  /** Renders the query for a name. `segment` is the requesting agent's network segment. */
+  /** Returns the query for a requested name. `segment` is that of the requesting agent. */
   render(name: string, segment: string): PreparedQuery | TemplateProblem {
-    const { query, fields, budgetProblem } = this.#compiled;
-    if (budgetProblem !== undefined) return budgetProblem;
+    if (this.#overBudget !== undefined) return this.#overBudget;
+    const query = this.#query;
+    const scope = this.#scope(
+      name,
+      segment,
+      sizeProblem(sizeLimits.patternSteps, name.length * this.#stepsPerChar),
+    );
 
-    const scope = scopeOf(query, { name, segment, match: () => this.#match(name) });
-    try {
+    return orProblem(() => {
       const Service = mapStrings(query.Service, (path, text) => {
-        const field = fields.get(path);
-        return field === undefined
-          ? text
-          : withErrorContext(evaluating(path, text), () => field.render(scope));
+        const expression = this.#expressions.get(path);
+        if (expression === undefined) return text;
+        return inField("evaluation for", { path, text }, () => expression.render(scope));
       });
       if (!query.Template.RemoveEmptyTags) return { ...query, Service };
       return { ...query, Service: { ...Service, Tags: (Service.Tags ?? []).filter((tag) => tag !== "") } };
-    } catch (error) {
-      return problemOf(error);
-    }
+    });
   }
 
-  #match(name: string): readonly string[] | undefined {
-    const problem = sizeProblem(sizeLimits.patternSteps, name.length * this.#matchCost);
-    if (problem !== undefined) throw new LookupSizeError(problem);
-    return this.#compiled.regexp?.match(name);
-  }
-}
-
-class LookupSizeError extends Error {}
-
-interface ParsedField {
-  readonly path: string;
-  readonly text: string;
-  readonly template: HilTemplate;
-}
-
-/** Parses the strings that are not plain text, in field order. Throws `HilError`. */
-function parseFields(service: ServiceQuery): readonly ParsedField[] {
-  const parsed: ParsedField[] = [];
-  mapStrings(service, (path, text) => {
-    if (!text.includes("$")) return text;
-    const template = withErrorContext(`Bad format '${text}' in Service${path}`, () =>
-      HilTemplate.parse(text),
-    );
-    parsed.push({ path, text, template });
-    return text;
-  });
-  return parsed;
-}
-
-/** Evaluates each field before it checks the next, so that errors surface in field order. Throws `HilError`. */
-function checkFields(
-  parsed: readonly ParsedField[],
-  scope: HilScope,
-): Pick<Compiled, "fields" | "budgetProblem"> {
-  const fields = new Map<string, CheckedTemplate>();
-  let budgetProblem: TemplateProblem | undefined;
-  for (const { path, text, template } of parsed) {
-    const field = withErrorContext(evaluating(path, text), () => template.check(names));
-    fields.set(path, field);
+  /** Checks an expression, and tries it while the budget lasts. Throws `HilError`. */
+  #add(path: string, hil: HilTemplate, trial: HilScope): void {
+    const expression = hil.check(hilNames);
+    this.#expressions.set(path, expression);
     try {
-      if (budgetProblem === undefined) withErrorContext(evaluating(path, text), () => field.evaluate(scope));
+      if (this.#overBudget === undefined) expression.evaluate(trial);
     } catch (error) {
       if (!(error instanceof TextBudgetError)) throw error;
-      budgetProblem = problemOf(error);
+      this.#overBudget = new TemplateProblem(error.message);
     }
   }
-  return { fields, budgetProblem };
+
+  /** The first call of `match` runs the pattern, or fails with `matchProblem`. */
+  #scope(name: string, segment: string, matchProblem: string | undefined): HilScope {
+    const prefix = this.#query.Name;
+    const values: Record<Variable, string> = {
+      "name.full": name,
+      "name.prefix": prefix,
+      "name.suffix": name.startsWith(prefix) ? name.slice(prefix.length) : name,
+      "agent.segment": segment,
+    };
+    let groups: readonly string[] | undefined;
+    return {
+      budget: new TextBudget(),
+      variable: (variable) => values[variable as Variable],
+      call: (_match, group) => {
+        if (matchProblem !== undefined) throw new TemplateError(matchProblem);
+        groups ??= this.#pattern?.match(name) ?? [];
+        return groups[Number(group)] ?? "";
+      },
+    };
+  }
 }
 
-function evaluating(path: string, text: string): string {
-  return `Bad evaluation for '${text}' in Service${path}`;
-}
+const variables = ["name.full", "name.prefix", "name.suffix", "agent.segment"] as const;
+type Variable = (typeof variables)[number];
+const hilNames = { variables: new Set(variables), functions: new Set(["match"]) };
 
-/** Calls `run`, and prefixes the message of a `HilError` with `where`. The budget belongs to no single field. */
-function withErrorContext<T>(where: string, run: () => T): T {
+type Field = Readonly<Record<"path" | "text", string>>;
+
+/** Carries the text of a problem to `orProblem`. */
+class TemplateError extends Error {}
+
+function orProblem<T>(work: () => T): T | TemplateProblem {
   try {
-    return run();
+    return work();
+  } catch (error) {
+    if (error instanceof TemplateError || error instanceof TextBudgetError) {
+      return new TemplateProblem(error.message);
+    }
+    throw error;
+  }
+}
+
+/** Names the field in a HIL error, except in that of the budget, which all fields share. */
+function inField<T>(step: "format" | "evaluation for", { path, text }: Field, work: () => T): T {
+  try {
+    return work();
   } catch (error) {
     if (!(error instanceof HilError) || error instanceof TextBudgetError) throw error;
-    throw new HilError(`${where}: ${error.message}`);
+    throw new TemplateError(`Bad ${step} '${text}' in Service${path}: ${error.message}`, { cause: error });
   }
-}
-
-function problemOf(error: unknown): TemplateProblem {
-  if (error instanceof HilError || error instanceof LookupSizeError) {
-    return new TemplateProblem(error.message);
-  }
-  throw error;
-}
-
-interface Lookup {
-  readonly name: string;
-  readonly segment: string;
-  /** Matches the pattern against the name. Runs at most once, and only if an expression needs it. */
-  readonly match: () => readonly string[] | undefined;
-}
-
-function scopeOf({ Name: prefix }: PreparedQuery, { name, segment, match }: Lookup): HilScope {
-  const variables: Readonly<Record<string, string>> = {
-    "name.full": name,
-    "name.prefix": prefix,
-    // Lookup ignores case, but the prefix is stripped only on an exact match.
-    "name.suffix": name.startsWith(prefix) ? name.slice(prefix.length) : name,
-    "agent.segment": segment,
-  };
-  let matches: readonly string[] | undefined;
-  return {
-    variable: (variable) => variables[variable] ?? "",
-    call: (_, group) => (matches ??= match() ?? [])[Number(group)] ?? "",
-    budget: new TextBudget(),
-  };
 }
 
 /** Returns a copy with `visit` applied to each string, in field order. */
