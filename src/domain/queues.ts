@@ -13,6 +13,8 @@ const reasonBytesMax = 512;
 export const itemsPerCommandMax = 1024;
 /** A command also ends with the item at which its keys or its values reach this size. */
 export const commandBytesMax = { keys: 256 * 1024, values: 4 * 1024 * 1024 } as const;
+/** Items that one request acknowledges. Its response may have as many values. */
+export const sharedAcksMax = 32;
 /** Queues or dead letters in one page of a listing. */
 export const queueRowsMax = 1000;
 

@@ -27,7 +27,7 @@ export interface AuditedObject {
   /** Present if the object names its own. */
   readonly namespace?: string | undefined;
   readonly branch?: "if" | "then" | "else";
-  /** The transaction took the other branch. */
+  /** The transaction took the other branch, or the queue item was not acknowledged. */
   readonly skipped?: true | undefined;
 }
 

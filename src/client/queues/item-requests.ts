@@ -2,6 +2,8 @@
 import * as codes from "../../domain/errors/codes.ts";
 import { hasCode } from "../../domain/errors/match.ts";
 import { limitReason } from "../../domain/queues.ts";
+import { sequenceDigits } from "../../domain/sequence-keys.ts";
+import { must } from "../../lib/assert.ts";
 import * as wireQueues from "../../wire/queues/structs.ts";
 import { call } from "../http/api.ts";
 import { durationParameter } from "../http/duration-parameter.ts";
@@ -33,9 +35,10 @@ const toOutcome = pickOf(wireQueues.AckOutcome, {
   Acknowledged: true,
   Next: maybe(toItem),
   ClaimError: true,
+  Also: listOf(pickOf(wireQueues.FurtherAckOutcome, { Acknowledged: true, Next: maybe(toItem) })),
 });
 
-interface Acknowledgement {
+export interface Acknowledgement {
   /** False if the claim had ended. */
   readonly isAccepted: boolean;
   /** The session's new item. Absent if the response does not tell, as that of an older agent. */
@@ -92,11 +95,33 @@ export async function findEndedClaims(
   return ended;
 }
 
-/** An older agent ignores `?next`: it only acknowledges, and responds with a boolean. */
-function toAcknowledgement(json: unknown): Acknowledgement {
-  if (typeof json === "boolean") return { isAccepted: json };
-  const { Acknowledged, Next, ClaimError } = toOutcome(json);
-  if (ClaimError !== "") return { isAccepted: Acknowledged };
+/**
+ * Deletes items of one queue. With `claimsNext`, each session also claims the next ready one. Returns an outcome for
+ * each item, or only for the first if the cluster has left the others alone.
+ */
+export async function acknowledgeItems(
+  client: HttpClient,
+  [first, ...others]: readonly ClaimedItem[],
+  { signal, claimsNext }: { readonly signal: AbortSignal; readonly claimsNext: boolean },
+): Promise<readonly [Acknowledgement, ...Acknowledgement[]]> {
+  const { Key: key, Session: session, ModifyIndex } = must(first, "an acknowledgement has an item");
+  const route = apiRoute("PUT /v1/queue/ack/{key}", { key });
+  const query = {
+    session,
+    "idempotency-key": `${session}-${ModifyIndex}`,
+    next: claimsNext ? "" : undefined,
+    also: others.map(({ Key, Session }) => `${Key.slice(-sequenceDigits)}.${Session}`),
+  };
+  const json = await client.exactJson({ ...route, query, signal });
+
+  // An older agent ignores `?next`: it only acknowledges, and responds with a boolean.
+  if (typeof json === "boolean") return [{ isAccepted: json }];
+  const outcome = toOutcome(json);
+  if (outcome.ClaimError !== "") return [{ isAccepted: outcome.Acknowledged }];
+  return [toAcknowledgement(outcome), ...outcome.Also.map(toAcknowledgement)];
+}
+
+function toAcknowledgement({ Acknowledged, Next }: Read<typeof toOutcome>["Also"][number]): Acknowledgement {
   // Only an accepted acknowledgement claims, so a new item proves it after its receipt has expired.
   return { isAccepted: Acknowledged || Next !== undefined, next: Next ?? "empty" };
 }
@@ -114,19 +139,23 @@ export class ClaimEnding {
 
   /** Deletes the item. With `claimsNext`, the same request claims the next ready one. */
   async acknowledge(signal: AbortSignal, { claimsNext = false } = {}): Promise<Acknowledgement> {
-    const { Key: key, Session: session, ModifyIndex } = this.item;
-    const isRepeated = this.#isSent;
+    try {
+      const [outcome] = await acknowledgeItems(this.#client, [this.item], { signal, claimsNext });
+      return await this.verify(outcome, signal);
+    } finally {
+      this.markSent();
+    }
+  }
+
+  /** Records a request that may have ended the claim. */
+  markSent(): void {
     this.#isSent = true;
-    const route = apiRoute("PUT /v1/queue/ack/{key}", { key });
-    const query = {
-      session,
-      "idempotency-key": `${session}-${ModifyIndex}`,
-      next: claimsNext ? "" : undefined,
-    };
-    const outcome = toAcknowledgement(await this.#client.exactJson({ ...route, query, signal }));
-    return outcome.isAccepted || !isRepeated
-      ? outcome
-      : { ...outcome, isAccepted: await this.#wasDeleted(signal) };
+  }
+
+  /** Corrects a refusal if an earlier request has deleted the item. */
+  async verify(outcome: Acknowledgement, signal: AbortSignal): Promise<Acknowledgement> {
+    if (outcome.isAccepted || !this.#isSent) return outcome;
+    return { ...outcome, isAccepted: await this.#wasDeleted(signal) };
   }
 
   async #wasDeleted(signal: AbortSignal): Promise<boolean> {

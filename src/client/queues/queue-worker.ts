@@ -11,6 +11,7 @@ import { claimEndedReason, findEndedClaims, type ClaimedItem } from "./item-requ
 import { OutageTracker } from "./outage-tracker.ts";
 import { configureQueue, type QueueChange } from "./queues.ts";
 import { RunningJob, type Job } from "./running-job.ts";
+import { SharedAdvances } from "./shared-advances.ts";
 import {
   patienceMs,
   WorkerMachine,
@@ -112,14 +113,13 @@ class Worker {
     this.#options = options;
     this.#machine = new WorkerMachine(concurrency, isOnce ? 1 : Infinity);
     this.#cutOff = new RequestTimeout(lock.clock, new AbortController().signal);
+    const client = lock.client.through((transport) =>
+      limitTransport(transport, shortRequestsMax, this.#cutOff.signal),
+    );
     this.#slotOptions = {
       prefix,
-      lock: {
-        ...lock,
-        client: lock.client.through((transport) =>
-          limitTransport(transport, shortRequestsMax, this.#cutOff.signal),
-        ),
-      },
+      lock: { ...lock, client },
+      advances: new SharedAdvances({ client, clock: lock.clock }),
       waitingClient: lock.client,
       hasDefaultBackoff: !isOnce,
     };

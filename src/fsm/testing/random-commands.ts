@@ -135,9 +135,10 @@ function consume(draw: Draw): Uint8Array {
   const Op = draw.pick("claim", "claim", "ack", "advance", "release");
   const entry = randomEntry(draw);
   if (Op === "advance") {
+    const Also = draw.pick(false, true) ? [randomEntry(draw), randomEntry(draw)] : null;
     return encodeCommand(
       advanceCommand,
-      AdvanceRequest.make({ Key: entry.Key, Session: entry.Session, Stamp: draw.Stamp }),
+      AdvanceRequest.make({ Key: entry.Key, Session: entry.Session, Also, Stamp: draw.Stamp }),
     );
   }
   const Delay = draw.pick(null, null, 0, 1e9);

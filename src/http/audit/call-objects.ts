@@ -12,6 +12,8 @@ import { namespaceWrite, txnApplyAcross, txnReadAcross } from "../../wire/namesp
 import { overrideApply, overrideApplyNode } from "../../wire/overrides/methods.ts";
 import type { OverrideRequest } from "../../wire/overrides/structs.ts";
 import { peeringEstablish, peeringGenerateToken } from "../../wire/peering/methods.ts";
+import { claimsOf } from "../../wire/queues/acknowledgement.ts";
+import { queueAdvance } from "../../wire/queues/methods.ts";
 import { aclOidcCallback } from "../../wire/rpc/acl-login-methods.ts";
 import * as acl from "../../wire/rpc/acl-methods.ts";
 import { configEntryApply, configEntryDelete } from "../../wire/rpc/config-entry-methods.ts";
@@ -102,6 +104,14 @@ const keyRows = [
   row(txnReadAcross, txnObjects),
   row(kvsApplyBatch, function* ({ Ops }) {
     for (const { Verb, Key } of Ops ?? []) yield keyObject(Verb, Key);
+  }),
+  row(queueAdvance, function* (request, reply) {
+    if (request.Also === null) return;
+    for (const [at, { Key }] of claimsOf(request).entries()) {
+      const outcome = at === 0 ? reply : reply?.Also?.[at - 1];
+      const isSkipped = reply !== undefined && outcome?.Status !== "done";
+      yield { verb: "ack", kind: "key", name: displayText(Key), skipped: isSkipped || undefined };
+    }
   }),
   row(kvsSetHistoryRule, ({ Rule }) => [
     { verb: "set-history-rule", kind: "key-prefix", name: displayText(Rule.Prefix) },

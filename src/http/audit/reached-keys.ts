@@ -1,5 +1,6 @@
 /** Finds the keys that a request reaches beyond its path, so that a sink for a key prefix gets it. */
 import type { AuditedCall, KeyRange } from "../../ports/audit.ts";
+import { parseFurtherClaim } from "../../wire/queues/acknowledgement.ts";
 import { keyedRoutes } from "../guards/blocked-endpoints.ts";
 import { HttpError, QueryParams } from "../types.ts";
 
@@ -46,7 +47,12 @@ function keysOf(path: string, search: string): AuditedCall["keys"] {
     default: {
       const route = keyedPrefixes.find((one) => path.startsWith(one));
       if (route === undefined) return undefined;
-      return [{ key: path.slice(route.length), isPrefix: new QueryParams(search).has("recurse") }];
+      const [key, query] = [path.slice(route.length), new QueryParams(search)];
+      const further = query.all("also").flatMap((text) => parseFurtherClaim(key, text) ?? []);
+      return [
+        { key, isPrefix: query.has("recurse") },
+        ...further.map(({ Key }) => ({ key: Key, isPrefix: false })),
+      ];
     }
   }
 }

@@ -145,10 +145,10 @@ test("a rule that denies one item keeps ?next from deleting or claiming it", asy
 
 test("?next only acknowledges for ten minutes after a rollback check", async () => {
   const { world, json, keys, ack } = await open();
-  const { rollbackRequests, clock } = world.context;
-  rollbackRequests.add(world.store, 12, clock.monotonicMs() - 600_000);
-  expect(await json(`${ack(0)}&next`)).toMatchObject({ Next: { Key: keys[1] } });
-  rollbackRequests.add(world.store, 12, clock.monotonicMs());
-  expect(rollbackRequests.take(13, clock.monotonicMs())).toBe(true);
-  expect(await json(`${ack(1)}&next`)).toEqual(ackOnly("rollback check"));
+  await json("GET operator/rollback?to=consul");
+  await world.clock.pass(599_000);
+  expect(await json(`${ack(0)}&next`)).toEqual(ackOnly("rollback check"));
+  await json("PUT queue/claim/q/?session=w");
+  await world.clock.pass(1_000);
+  expect(await json(`${ack(1)}&next`)).toMatchObject({ Next: { Key: keys[2] } });
 });

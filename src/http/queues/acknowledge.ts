@@ -1,9 +1,18 @@
 /** `PUT /v1/queue/ack/KEY`. */
 import * as codes from "../../domain/errors/codes.ts";
+import { sharedAcksMax } from "../../domain/queues.ts";
+import type { ByteString } from "../../lib/bytes/byte-string.ts";
+import { quoteGo } from "../../lib/go/quote.ts";
 import { CoordinationReply } from "../../wire/locks/structs.ts";
-import { acknowledgementOps } from "../../wire/queues/acknowledgement.ts";
+import { acknowledgementOps, parseFurtherClaim, queueOf } from "../../wire/queues/acknowledgement.ts";
 import { queueAdvance, queueRefusals } from "../../wire/queues/methods.ts";
-import { AckOutcome, AdvanceRequest } from "../../wire/queues/structs.ts";
+import {
+  AckOutcome,
+  AdvanceRequest,
+  type AdvanceReply,
+  type Claim,
+  type FurtherAckOutcome,
+} from "../../wire/queues/structs.ts";
 import { txnApplyExtended } from "../../wire/txn/methods.ts";
 import { TxnRequest } from "../../wire/txn/structs.ts";
 import { errorResponseParts, httpErrorOf } from "../errors/status.ts";
@@ -15,9 +24,10 @@ import {
   rethrowRefusal,
   statusResponse,
 } from "../locks/requests.ts";
+import { escapeCursor } from "../paging.ts";
 import { datacenterOf, tokenOf } from "../read-params.ts";
-import { jsonResponse } from "../respond.ts";
-import { type HttpContext, type HttpResponse, type RoutedRequest, blockedText } from "../types.ts";
+import { valueResponse } from "../respond.ts";
+import { HttpError, type HttpContext, type HttpResponse, type RoutedRequest, blockedText } from "../types.ts";
 import { toClaimedItem } from "./claimed-item.ts";
 import { sequenceDigits } from "../../domain/sequence-keys.ts";
 
@@ -36,6 +46,7 @@ export async function acknowledge(request: RoutedRequest, context: HttpContext):
     Datacenter: datacenterOf(request, context),
     Key,
     Session,
+    Also: parseFurtherClaims(request, context, Key),
     Token: tokenOf(request),
     IdempotencyKey: parseIdempotencyKey(request),
   });
@@ -44,7 +55,7 @@ export async function acknowledge(request: RoutedRequest, context: HttpContext):
     return outcomeResponse(request, await deleteItem(request, context, args), blockedText);
   }
   try {
-    return outcomeResponse(request, await context.rpc.call(queueAdvance, args));
+    return await outcomeResponse(request, await context.rpc.call(queueAdvance, args));
   } catch (cause) {
     const error = httpErrorOf(refusals, cause);
     const [status, text] = errorResponseParts(error);
@@ -53,10 +64,44 @@ export async function acknowledge(request: RoutedRequest, context: HttpContext):
   }
 }
 
-function outcomeResponse(request: RoutedRequest, reply: CoordinationReply, ClaimError = ""): HttpResponse {
-  const Acknowledged = reply.Status === "done";
-  const json = AckOutcome.json({ Acknowledged, Next: toClaimedItem(reply), ClaimError });
-  return jsonResponse(request, json, indexHeader(Acknowledged ? reply.StatusIndex : 0));
+/** Returns `null` if there are none, or one is blocked. Throws `HttpError` 400. */
+function parseFurtherClaims(
+  request: RoutedRequest,
+  context: HttpContext,
+  Key: ByteString,
+): readonly Claim[] | null {
+  const texts = request.query.all("also");
+  if (texts.length === 0) return null;
+  if (!request.query.has("next")) throw new HttpError(400, "The parameter also needs next");
+  if (texts.length >= sharedAcksMax) {
+    throw new HttpError(400, `Invalid also: more than ${sharedAcksMax} items`);
+  }
+
+  const claims = texts.map((text) => {
+    const claim = parseFurtherClaim(Key, text);
+    if (claim !== undefined) return claim;
+    throw new HttpError(400, `Invalid also ${quoteGo(text)}: expected NUMBER.SESSION, beside a queue item`);
+  });
+  const path = `/v1/queue/ack/${escapeCursor(queueOf({ Key }))}`;
+  const isBlocked = claims.some((claim) => context.isBlocked?.(path + claim.Key.slice(-sequenceDigits)));
+  return isBlocked ? null : claims;
+}
+
+function outcomeResponse(
+  request: RoutedRequest,
+  reply: CoordinationReply & Partial<AdvanceReply>,
+  ClaimError = "",
+): HttpResponse | Promise<HttpResponse> {
+  const outcome = { ...outcomeOf(reply), ClaimError, Also: reply.Also?.map(outcomeOf) ?? null };
+  return valueResponse(
+    request,
+    [AckOutcome, outcome],
+    indexHeader(outcome.Acknowledged ? reply.StatusIndex : 0),
+  );
+}
+
+function outcomeOf(reply: CoordinationReply): FurtherAckOutcome {
+  return { Acknowledged: reply.Status === "done", Next: toClaimedItem(reply) };
 }
 
 /** With an idempotency key, deletes the item in a transaction, which leaves a receipt. */

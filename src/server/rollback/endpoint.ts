@@ -1,10 +1,14 @@
 import * as codes from "../../domain/errors/codes.ts";
+import { propose } from "../../fsm/propose.ts";
+import { systemMetadataCommand } from "../../fsm/system-commands.ts";
 import { releaseOf } from "../../lib/text/release-name.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { operatorCheckRollback } from "../../wire/rpc/operator-methods.ts";
+import { SystemMetadataEntry, SystemMetadataRequest } from "../../wire/structs/operator.ts";
 import { endpoint } from "../context.ts";
 import { rollbackObstacles, settingObstacles } from "./obstacles.ts";
-import { releaseLevels } from "../../wire/gossip/features.ts";
+import { rollbackPlan } from "./requests.ts";
+import { ownFeatureLevel, releaseLevels } from "../../wire/gossip/features.ts";
 
 const listedMax = 1_000;
 
@@ -16,6 +20,11 @@ export const rollbackEndpoint = endpoint({
       throw new RpcError(`${codes.unknownRelease.text}: use one of ${[...releaseLevels.keys()].join(", ")}`);
     }
     const servers = (await survey?.()) ?? [];
+    if (level < ownFeatureLevel) {
+      const Entry = SystemMetadataEntry.make(rollbackPlan(level, clock.wallMs()));
+      await propose(consensus, systemMetadataCommand, SystemMetadataRequest.make({ Op: "upsert", Entry }));
+    }
+    // Also waits for the commands that were proposed before the plan was applied.
     await consensus.barrier();
     rollbackRequests.add(scope, level, clock.monotonicMs());
     const all = [

@@ -18,7 +18,7 @@ import { Table } from "../store/table.ts";
 import { ownedValue } from "../kv/tables.ts";
 import { txnResult } from "./result.ts";
 
-/** Estimated memory of a receipt, and of each result beside its key. */
+/** Estimated memory of a receipt, of each error, and of each result beside its key. */
 const overheadBytes = 224;
 /** Fits every safe integer, so that string order equals log order. */
 const indexDigits = 16;
@@ -44,7 +44,7 @@ export const receipts = new Table<Receipt, never, "byIndex" | "withResults">({
       (Response?.Results?.length ?? 0) > 0 ? indexKeyOf(Index) : undefined,
   },
   hasNoLastIndex: true,
-  bytesOf: ({ Response }) => overheadBytes + resultsBytes(Response),
+  bytesOf: ({ Response }) => overheadBytes * (1 + (Response?.Errors?.length ?? 0)) + resultsBytes(Response),
 });
 
 export function isExpired({ TimeMs }: Receipt, nowMs: number): boolean {
@@ -71,7 +71,7 @@ export function recordReceipt(
   { Idempotency, Ops }: Pick<TxnRequest, "Idempotency" | "Ops">,
   response: TxnResponse,
 ): void {
-  if (Idempotency === null || response.Errors !== null) return;
+  if (Idempotency === null) return;
 
   const { Index } = response;
   // A value that was read must not outlive the purge of its key.

@@ -4,7 +4,7 @@ import { AckOutcome, ClaimedItem, DeadLetter, QueueSettings, QueueStatus } from 
 import { coordinationApply } from "../locks/methods.ts";
 import { list } from "../schema/collections.ts";
 import { bool, uint } from "../schema/scalars.ts";
-import { area, duration, destructive, flag, integerParameter, text } from "./operation.ts";
+import { area, duration, destructive, flag, integerParameter, text, texts } from "./operation.ts";
 import { datacenter, pages, reads } from "./parameters.ts";
 import { parsedRpc, rpc, servedBy } from "./rpc-operation.ts";
 
@@ -48,6 +48,9 @@ export const queueApi = area(
           next: flag(
             "Also claims the queue's oldest ready item, if the acknowledgement succeeds. Never waits.",
             AckOutcome,
+          ),
+          also: texts(
+            "With `next`: a further item of the queue, as its 20 digits, a dot and its session. At most 31. Each succeeds or fails on its own. If the response lacks `Also`, none was handled.",
           ),
         },
         response: bool,

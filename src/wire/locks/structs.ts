@@ -85,11 +85,13 @@ const AttemptLimits = struct("AttemptLimits", {
   Backoff: durationNs,
 });
 
-export const CoordinationReply = struct("CoordinationReply", {
+export const coordinationOutcome = {
   ...progress,
   Item: ptr(DirEntry),
   Limits: field(ptr(AttemptLimits), { omitEmptyWire: true }),
-});
+};
+
+export const CoordinationReply = struct("CoordinationReply", coordinationOutcome);
 export type CoordinationReply = Infer<typeof CoordinationReply>;
 
 /** Argument of Coordination.Progress. `Op` is `acquire`, `arrive` or `claim`. */

@@ -7,6 +7,7 @@ import { added, field, struct } from "../schema/struct.ts";
 import { instantMs } from "../schema/time.ts";
 import { queryMeta, queryOptions, raftIndex } from "../structs/common.ts";
 import { entryFields, idempotent, stamped } from "../kv/structs.ts";
+import { coordinationOutcome, CoordinationReply } from "../locks/structs.ts";
 import { features } from "../gossip/features.ts";
 
 const optional = { omitEmptyJson: true } as const;
@@ -36,23 +37,39 @@ export const ClaimedItem = namespacedStruct("ClaimedItem", {
 });
 export type ClaimedItem = Infer<typeof ClaimedItem>;
 
+const ackOutcome = { Acknowledged: bool, Next: field(ptr(ClaimedItem), optional) };
+export const FurtherAckOutcome = struct("FurtherAckOutcome", ackOutcome);
+export type FurtherAckOutcome = Infer<typeof FurtherAckOutcome>;
+
 /** The response to an acknowledgement with `?next`. */
 export const AckOutcome = struct("AckOutcome", {
-  Acknowledged: bool,
-  Next: field(ptr(ClaimedItem), optional),
+  ...ackOutcome,
   ClaimError: field(str, optional),
+  Also: field(list(FurtherAckOutcome), optional),
 });
+
+const claim = { Key: byteStr, Session: str };
+const Claim = struct("Claim", claim);
+export type Claim = Infer<typeof Claim>;
 
 /** Argument of Queue.Advance and body of log command 54. `Key` is the item to acknowledge. */
 export const AdvanceRequest = struct("AdvanceRequest", {
   Datacenter: str,
-  Key: byteStr,
-  Session: str,
+  ...claim,
+  /** Further items of the queue. An older server would ignore them: see `features.sharedAdvances`. */
+  Also: field(list(Claim), { omitEmptyWire: true }),
   Token: str,
   ...idempotent,
   ...stamped,
 });
 export type AdvanceRequest = Infer<typeof AdvanceRequest>;
+
+export const AdvanceReply = struct("AdvanceReply", {
+  ...coordinationOutcome,
+  /** A reply for each further item; `null` if the leader has left them alone. */
+  Also: field(list(CoordinationReply), { omitEmptyWire: true }),
+});
+export type AdvanceReply = Infer<typeof AdvanceReply>;
 
 export const QueueStatus = struct("QueueStatus", {
   Prefix: byteStr,

@@ -23,10 +23,13 @@ Stalls: Number of earlier claims that stalled; absent if none did.
 Backoff: Delay that follows if this attempt fails; absent if the queue has no settings.
 Reason: Cause of the last failed attempt; absent if none has failed.
 
-[AckOutcome]
+[AckOutcome FurtherAckOutcome]
 Acknowledged: True if this request, or an earlier one with its idempotency key, has deleted the item.
 Next: The item of the queue that the session now holds; absent if it holds none, or the claim was refused.
+
+[AckOutcome]
 ClaimError: Reason for which the claim was refused; absent if it was not.
+Also: The outcome of each item in 'also', in order; absent if only the first item was handled.
 
 [DeadLetter]
 Attempts: Number of failed attempts.
