@@ -7,7 +7,7 @@
  *
  * A confirmation is sent after the use that waits for it began, and the server applies the read's own consistency
  * rules to it. A ticket is valid on its connection only. The server may forget it at any time, which costs a full read.
- * Consul and earlier releases ignore the header and issue no ticket.
+ * Consul ignores the header and issues no ticket.
  */
 import { assert } from "../lib/assert.ts";
 import { ProconsulError } from "../lib/errors.ts";

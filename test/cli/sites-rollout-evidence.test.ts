@@ -149,7 +149,7 @@ test("a gate that a second run adds holds for the third, which can still revert"
   expect([(await fleet.run("", "-revert -yes shop")).exit, await fleet.modes()]).toEqual([0, "old old old"]);
 });
 
-test("a record of 0.3 is continued", async () => {
+test("a record without a run is continued", async () => {
   const fleet = await Fleet.start();
   await fleet.rollOut("good", { intercept: freezing("nyc") });
   const key = "_rollouts/shop/.rollout";

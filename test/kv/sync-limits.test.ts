@@ -96,8 +96,8 @@ function run(
 
 const keysOf = async (site: KeyWorld): Promise<string> => Object.keys(await site.values()).join(" ");
 
-/** Ignores `?items`, as Consul and 0.3 do. */
-const olderAgent =
+/** Ignores `?items`, as Consul does. */
+const consulAgent =
   (site: KeyWorld, limit?: number): Interceptor =>
   async (_name, request) => {
     if (request.target !== "/v1/agent/self")
@@ -111,7 +111,7 @@ test("prunes a number unless it is marked as a counter, or the agent cannot tell
   const site = new KeyWorld();
   await site.put({ "app/hits?add=5": "", "app/number": "1", "app/old": "7", "app/old?add=0": "" });
   expect((await site.send("GET kv/app/?recurse")).text).not.toContain("IsCounter");
-  const older = await run(site, "-prune dir app", { files: { "dir/a": "v" }, intercept: olderAgent(site) });
+  const older = await run(site, "-prune dir app", { files: { "dir/a": "v" }, intercept: consulAgent(site) });
   expect(older.stdout).toContain("keep    app/number (it may be a counter)");
   expect((await run(site, "-prune -check dir app")).exit).toBe(2);
   expect((await run(site, "-prune dir app")).stdout).toContain("keep    app/hits (it is a counter)");
@@ -133,16 +133,16 @@ test("names a file that is too large in a dry run, by the limit of the agent", a
   const files = { "dir/a": "v", "dir/geo": "x".repeat(600_000) };
   const dryRun = (intercept?: Interceptor): Promise<FakeOutcome> =>
     run(site, "-dry-run dir app", { files, ...(intercept && { intercept }) });
-  for (const outcome of [await dryRun(), await dryRun(olderAgent(site, 524_288))])
+  for (const outcome of [await dryRun(), await dryRun(consulAgent(site, 524_288))])
     expect(outcome).toMatchObject({
       exit: 1,
       stdout: expect.stringContaining("refuse  app/geo (it has 600000 bytes") as string,
       stderr: expect.stringContaining("the file of app/geo is too large") as string,
     });
-  expect(await dryRun(olderAgent(site, 2 ** 20))).toMatchObject({ exit: 0, stderr: "" });
-  expect((await dryRun(olderAgent(site))).stdout).toContain("app/geo (its 600000 bytes exceed the default");
+  expect(await dryRun(consulAgent(site, 2 ** 20))).toMatchObject({ exit: 0, stderr: "" });
+  expect((await dryRun(consulAgent(site))).stdout).toContain("app/geo (its 600000 bytes exceed the default");
   site.isConsul = true;
-  expect((await dryRun(olderAgent(site, 2 ** 20))).stderr).toContain("(600007 for app/geo)");
+  expect((await dryRun(consulAgent(site, 2 ** 20))).stderr).toContain("(600007 for app/geo)");
 });
 
 test("writes among the records of roll-outs only if PREFIX names them, and warns", async () => {

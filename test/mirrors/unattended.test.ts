@@ -202,7 +202,7 @@ test.each([
   expect(await site.outcome("PUT mirror/n", { ...fromHub, Prefix: "_rollouts" })).toContain("never copied");
 });
 
-test("a row from 0.3 skips the records too, and the state machine treats it as 0.3 did (MR18)", async () => {
+test("a stored row without their prefixes skips the records too, and replays unchanged (MR18)", async () => {
   const { hub, site, pass } = await mirrored({
     keys: { a: "1", "_rollouts/x": "hub" },
     mirror: { Prefix: "" },

@@ -1,4 +1,4 @@
-/** The client library's queues, against a real agent behind a proxy that plays outages and older releases. */
+/** The client library's queues, against a real agent behind a proxy that plays outages and Consul. */
 import { afterAll, beforeAll, beforeEach, describe, expect, spyOn, test } from "bun:test";
 import { once } from "node:events";
 import { rejection } from "../../src/lib/testing/rejection.ts";
@@ -407,18 +407,6 @@ describe("a worker", () => {
   });
 });
 
-test("max-stalls is stored, and fails if the agent ignores it", async () => {
-  const queue = proxied("client-stalls");
-  proxy.answer = (url, request) => {
-    url.searchParams.delete("max-stalls");
-    return forward(url, request);
-  };
-  for (const change of [{ maxStalls: 3 }, { maxStalls: 3, maxAttempts: 1 }])
-    expect(await queue.configure(change).catch(codeOf)).toBe("NOT_SUPPORTED");
-  proxy.answer = () => undefined;
-  expect(await queue.configure({ maxStalls: 3 })).toMatchObject({ maxStalls: 3, maxAttempts: 1 });
-});
-
 test("an agent without the routes of queues is asked for a current Proconsul", async () => {
   proxy.answer = (url) => (url.pathname.includes("/queue/") ? new Response("", { status: 404 }) : undefined);
   const queue = proxied("client-absent");
@@ -439,19 +427,16 @@ test("an agent without the routes of queues is asked for a current Proconsul", a
     });
 });
 
-describe.each([
-  ["agent", (url: URL) => (url.pathname.includes("/queue/status/") ? 404 : undefined)],
-  ["server", (url: URL) => (url.searchParams.has("delay") ? 501 : undefined)],
-])("with an older %s", (name, statusOf) => {
+describe("with a server that refuses delays", () => {
   test("a delay fails and changes nothing, and a worker pauses instead", async () => {
     proxy.answer = (url) =>
-      statusOf(url) ? new Response("unknown", { status: statusOf(url) ?? 0 }) : undefined;
-    const queue = proxied(`client-older-${name}`);
+      url.searchParams.has("delay") ? new Response("unknown", { status: 501 }) : undefined;
+    const queue = proxied("client-no-delays");
     expect(await queue.push(1, { delayMs: 60_000 }).catch(codeOf)).toBe("NOT_SUPPORTED");
     await queue.push(2);
     const item = await queue.claim();
     expect(await item.release({ delayMs: 60_000 }).catch(codeOf)).toBe("NOT_SUPPORTED");
-    expect(await consul.queue(`client-older-${name}`).status()).toMatchObject({
+    expect(await consul.queue("client-no-delays").status()).toMatchObject({
       ready: 0,
       claimed: 1,
       delayed: 0,

@@ -53,7 +53,7 @@ test.each([
   [409, JSON.stringify({ Errors: [{ OpIndex: 0, What: 'unknown KV verb "sequence"' }] })],
   [400, 'Failed to parse body: json: unknown field "TTL"'],
   [400, 'Failed to parse body: json: unknown field "Delay"'],
-  [501, "an older server"],
+  [501, "a Consul server"],
 ])("the refusal %i %s is NOT_SUPPORTED, and an empty list sends nothing", async (status, body) => {
   await using proxy = startTestProxy(httpUrl);
   proxy.answer = ({ pathname }) => (pathname === "/v1/txn" ? new Response(body, { status }) : undefined);

@@ -116,7 +116,9 @@ test("the lockfile, the chart and the changelog have the package's version", () 
   checkVersion(root, version, `v${version}`);
   // Between releases, the notes are under "Unreleased", which `npm run release` refuses.
   const changelog = readFileSync(join(root, "CHANGELOG.md"), "utf8");
-  expect(releaseNotes(changelog.replace("## Unreleased", `## ${version} - `), version)).toContain("\n- ");
+  expect(releaseNotes(changelog.replace("## Unreleased", `## ${version} - 2027-01-01`), version)).toContain(
+    "\n- ",
+  );
   const stale = folderWith({
     "package-lock.json": '{ "version": "1.0.0" }',
     "deploy/helm/proconsul/Chart.yaml": "version: 0.9.0\n",

@@ -43,7 +43,7 @@ export async function snapshotRestore(
   return to === undefined ? undefined : { from: Number(from), to: Number(to) };
 }
 
-/** Consul and older releases do not warn of an open bootstrap, but name it when they refuse the token that is gone. */
+/** Consul does not warn of an open bootstrap, but names it when it refuses the token that is gone. */
 async function findOpenBootstrap(client: HttpClient, options: Pick<ReadOptions, "signal">): Promise<string> {
   if (client.isAnonymous) return "";
   return client.send({ ...apiRoute("GET /v1/acl/auth-methods"), ...readRequest(options) }).then(

@@ -133,7 +133,7 @@ export const catalogPart: SnapshotPart = {
 
 /**
  * As in Consul, each record of a service or check repeats its node. A larger node would multiply the snapshot. The
- * upgrade check of 1.0.0-rc.4 reports a repeated node above this size as lost, so the size must not grow.
+ * last release's upgrade check reports a repeated node above this size as lost, so the size must not grow.
  */
 const repeatedNodeBytesMax = 4 * 1024;
 
@@ -156,7 +156,7 @@ function* rowsOfNode(view: Scope, { Node }: Node): Generator<Row> {
 
 /**
  * Writes rows that only name their node. Consul's restore empties the node at such a record, so the node follows once
- * more. `SkipNodeUpdate` would also prevent that, but the upgrade checks before 1.0.0-rc.4 report it as lost.
+ * more.
  */
 function* largeNodeRecords(own: LoggedRegistration, rows: Iterable<Row>): Generator<SnapshotRecord> {
   const name = LoggedRegistration.make({ Node: own.Node, PeerName: own.PeerName });

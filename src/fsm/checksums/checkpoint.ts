@@ -1,4 +1,4 @@
-/** Log command 52, at which every server captures its state. It is one byte, which Consul and older releases skip. */
+/** Log command 52, at which every server captures its state. It is one byte, which Consul skips. */
 import type { Consensus } from "../../ports/consensus.ts";
 import { commandType, ignoreUnknownTypeFlag, type SnapshotRecord } from "../command.ts";
 

@@ -1,4 +1,4 @@
-/** Asks which node listens at an address, without merging any gossip. Consul and earlier releases answer too. */
+/** Asks which node listens at an address, without merging any gossip. Consul answers too. */
 import type { NetAddress } from "../../lib/net.ts";
 import { aliveMembers, previewRequest } from "./pool-preview.ts";
 import type { StreamClient } from "./stream-client.ts";

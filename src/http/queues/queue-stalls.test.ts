@@ -27,7 +27,7 @@ function addOlderServer({ members }: World): void {
   members.push({ ...own, name: "old", tags: { ...own.tags, ft_proconsul: String(features.queues.level) } });
 }
 
-/** Lists the kinds of data that keep out a server of 0.3. */
+/** Lists the kinds of data that keep out a server of level 10. */
 const obstacles = ({ store }: World): string[] =>
   [...loggedAdditions(store), ...storedAdditions(store)]
     .filter(({ level }) => level > features.queues.level)
@@ -116,7 +116,7 @@ describe("a write", () => {
   });
 });
 
-describe("a server of 0.3", () => {
+describe("a server of level 10", () => {
   test("makes the leader refuse max-stalls, and apply the earlier rules to writes and releases", async () => {
     const { world, key } = await open();
     addOlderServer(world);

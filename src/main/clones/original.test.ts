@@ -25,7 +25,7 @@ const [nodeFile, snapshotPath, record] = [
 ];
 const refusal = "this machine is a clone of web";
 
-/** Has only files that 0.7 writes too. */
+/** Lacks the optional files of its data format. */
 async function cloneOf({ address }: GossipNode, recorded = address.host): Promise<TestMachine> {
   const machine = await TestMachine.create();
   machine.flags.bind = undefined;

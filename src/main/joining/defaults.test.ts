@@ -66,10 +66,13 @@ test.each<Run>([
   expect(await run({ isServer, user, previous, isFree: false })).toEqual(previous);
 });
 
-test.each([true, false])("a machine of 0.6 gains no new default (server: %p)", async (isServer) => {
-  const { tree } = await run({ isServer, previous: new Settings({ audit: { enabled: true } }) });
-  expect(JSON.stringify(tree)).not.toMatch(/grpc|https|endpoints|raft_multiplier/u);
-});
+test.each([true, false])(
+  "a machine that is already set up gains no new default (server: %p)",
+  async (isServer) => {
+    const { tree } = await run({ isServer, previous: new Settings({ audit: { enabled: true } }) });
+    expect(JSON.stringify(tree)).not.toMatch(/grpc|https|endpoints|raft_multiplier/u);
+  },
+);
 
 test.each<[Run, number | undefined]>([
   [{}, 1],

@@ -28,7 +28,7 @@ export interface Entry {
   readonly extensions?: Uint8Array;
 }
 
-/** Returns a no-op that assigns a cluster ID. Consul and earlier releases ignore a no-op's data. */
+/** Returns a no-op that assigns a cluster ID. Consul ignores a no-op's data. */
 export function clusterIdEntry(clusterId: string): Pick<Entry, "type" | "data"> {
   return { type: entryType.noop, data: new TextEncoder().encode(clusterId) };
 }

@@ -18,7 +18,7 @@ export interface Header {
   readonly protocolVersion: number;
   readonly id?: ServerId;
   readonly address?: string;
-  /** Absent from Consul, from earlier releases, and until the cluster has one. */
+  /** Absent from Consul, and until the cluster has one. */
   readonly clusterId?: string;
 }
 
@@ -37,11 +37,11 @@ export interface AppendEntriesRequest {
    * Wire name LeaderCommitIndex. 0 in heartbeats, which do not verify the log and so cannot advance the commit index.
    */
   readonly leaderCommit: LogIndex;
-  /** The commit index in a heartbeat, which only shows a follower its lag. Absent from Consul and earlier releases. */
+  /** The commit index in a heartbeat, which only shows a follower its lag. Absent from Consul. */
   readonly commitHint?: LogIndex | undefined;
   /** The follower's repair that the leader has confirmed, or 0. Absent from leaders that know no repairs. */
   readonly repairId?: number;
-  /** Time after sending for which a response lets the leader serve reads. Absent from Consul and earlier releases. */
+  /** Time after sending for which a response lets the leader serve reads. Absent from Consul. */
   readonly leaseMs?: number;
 }
 

@@ -83,7 +83,7 @@ export class Replicator {
     return this.#progress.get(id)?.matchIndex ?? logIndex(0);
   }
 
-  /** Reports whether a follower has said that it lacks disk space. Consul and older releases never do. */
+  /** Reports whether a follower has said that it lacks disk space. Consul never does. */
   lacksRoom(id: ServerId): boolean {
     return this.#progress.get(id)?.lacksRoom === true;
   }

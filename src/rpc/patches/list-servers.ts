@@ -153,7 +153,7 @@ export class ListServers {
   }
 }
 
-/** Consul and earlier releases report no lag, but end a stale query below the index that another has returned. */
+/** Consul reports no lag, but ends a stale query below the index that another has returned. */
 function isBehind({ AllowStale = false, MinQueryIndex = 0 }: ListRequest, reply: unknown): boolean {
   return AllowStale && (reply as { readonly Index: number }).Index < MinQueryIndex;
 }

@@ -76,7 +76,7 @@ describe("a lock", () => {
     { what: "its owner", start: "5000", listed: row, isHeld: true },
     { what: "a reused pid", start: "4000", listed: row, isHeld: false },
     { what: "a zombie", start: "5000", listed: { ...row, isZombie: true }, isHeld: false },
-    { what: "an agent of 0.7", start: "", listed: row, isHeld: true },
+    { what: "an agent that recorded no start", start: "", listed: row, isHeld: true },
     { what: "nothing", start: "4000", listed: undefined, isHeld: true },
   ])("on macOS, where ps shows $what, is held: $isHeld", ({ what, start, listed, isHeld }) => {
     const lock = lockOf(dataDir(what));

@@ -94,7 +94,7 @@ test("a write whose response was lost goes to the next address", async () => {
 test.each([
   ["the agent does not vouch for receipts", [{}], {}],
   ["it does so only after its restart", [{}, all], {}],
-  ["it comes back as an older release", [all, {}], {}],
+  ["it comes back without receipts", [all, {}], {}],
   ["it comes back as Consul", [all, [404, ""]], {}],
   ["retries is 0", [all], { retries: 0 }],
 ] as const)("a write is sent once, and its error has the key, if %s", async (_, probes, options) => {

@@ -162,7 +162,7 @@ test("a difference in a table that older servers drop is no mismatch", async () 
 
 test.each([
   ["it runs another release (2)", { releaseOfC: "2" }, false],
-  ["it runs Consul or an older release", { levelOfC: "10" }, false],
+  ["it runs Consul", { levelOfC: "10" }, false],
   ["no response within 5s", {}, true],
 ])("the state is not compared if %s", async (Error, options, isFrozen) => {
   const { c, verify, gauges, frozen } = cluster(options);

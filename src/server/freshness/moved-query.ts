@@ -2,7 +2,7 @@
  * Lets a restore at this server end the wait of a query that has moved to another.
  *
  * The destination may have installed the snapshot long before the query arrived, and cannot tell from an equal index
- * that the result has changed. Consul and earlier releases also overlook a lower one.
+ * that the result has changed. Consul also overlooks a lower one.
  */
 import { queryWaitMs, withWaitSpent } from "../../domain/wait-spent.ts";
 import { isRpcTimeout } from "../../wire/rpc/shortened-read.ts";

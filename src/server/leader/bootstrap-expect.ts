@@ -92,7 +92,7 @@ function isQuorum(some: readonly ServerInfo[], all: readonly ServerInfo[]): bool
   return 2 * countVoters(some) > countVoters(all);
 }
 
-/** Omits the servers that have left only if the quorum needs that, since Consul and earlier releases write them all. */
+/** Omits the servers that have left only if the quorum needs that, since Consul writes them all. */
 function initialServers({ servers, empty, left }: Round): readonly ServerInfo[] {
   return isQuorum(empty, servers) ? servers : servers.filter((server) => !left.includes(server));
 }

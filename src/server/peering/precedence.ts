@@ -9,7 +9,7 @@ import { parseActiveCluster } from "../../domain/errors/match.ts";
 import { GrpcError } from "../../wire/grpc/grpc-error.ts";
 import type { DialerInfo } from "../../wire/peering/stream.ts";
 
-/** Stands for all dialers that send no `DialerInfo`: Consul and earlier releases. */
+/** Stands for all dialers that send no `DialerInfo`, as those of Consul. */
 export const unknownDialer: DialerInfo = { ClusterID: "unknown", YieldsTo: null };
 const yieldsToMax = 16;
 /** Matches a cluster ID or a history ID. */

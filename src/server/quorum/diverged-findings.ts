@@ -25,7 +25,7 @@ export function divergedFindings(
     );
 }
 
-/** Returns a further sentence for a voter that may have diverged, which Consul and earlier releases do not report. */
+/** Returns a further sentence for a voter that may have diverged, which Consul does not report. */
 export function divergenceHint({ Report, Partial }: SurveyedServer, { leader }: ClusterFacts): string {
   if (Report === null || leader === undefined || Report.LastTerm >= leader.Report.LastTerm) return "";
   if (!Partial && Report.LastIndex <= leader.Report.LastIndex) return "";

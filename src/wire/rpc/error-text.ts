@@ -107,7 +107,7 @@ const leaderChangeCodes = [
   codes.dialFailed,
 ];
 
-/** Tests whether a snapshot save may succeed at the next leader. Consul and earlier releases pass Raft's errors on. */
+/** Tests whether a snapshot save may succeed at the next leader. Consul passes Raft's errors on. */
 export function mayRetrySave(error: unknown): boolean {
   if (hasCode(error, codes.certificateRejected)) return false;
   return mayRetry(error, true) || hasCode(error, ...leaderChangeCodes);

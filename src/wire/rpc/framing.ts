@@ -23,7 +23,7 @@ const Sequence = struct("UpdateSequence", { Number: counter, Run: counter, Sende
 export const RequestHeader = struct("RequestHeader", {
   Seq: counter,
   ServiceMethod: str,
-  /** Proconsul's addition, which Consul ignores. 0 from Consul and from earlier releases. */
+  /** Proconsul's addition, which Consul ignores. 0 from Consul. */
   FeatureLevel: field(counter, { omitEmptyWire: true }),
   /** Proconsul's addition: asks for a ticket for the reply. */
   Retain: field(bool, { omitEmptyWire: true }),

@@ -10,7 +10,7 @@ export const currentAgeMsMax = 1_000;
 /** Blocking queries leave a server at random times within this interval. */
 export const moveJitterMs = 500;
 
-/** Judges Consul and earlier releases, which report no freshness, by their last contact alone. */
+/** Judges Consul, which reports no freshness, by its last contact alone. */
 export function freshnessOf({ Freshness: reported, LastContact }: RaftStats): Freshness {
   if (reported === "current" || reported === "isolated") return reported;
   if (reported !== "") return "lagging";

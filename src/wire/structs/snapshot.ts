@@ -23,7 +23,7 @@ export type SnapshotRequest = Infer<typeof SnapshotRequest>;
 export const SnapshotResponse = struct("SnapshotResponse", {
   Error: str,
   ...queryMeta,
-  /** Size of a saved archive, since EOF may also be a stop of the server. Absent from Consul and earlier releases. */
+  /** Size of a saved archive, since EOF may also be a stop of the server. Absent from Consul. */
   ArchiveBytes: field(uint, { omitEmptyWire: true }),
   /** Both are 0 unless a restore has raised the index. */
   RaisedFrom: field(uint, { omitEmptyWire: true }),

@@ -60,7 +60,7 @@ test.each([
 ])("status %d %j means an older program", async (status, body, subject) => {
   for (const line of ["services undrain -name=web", "services overrides"]) {
     const { exit, stderr } = await run(line, { respond: () => ({ status, body }) });
-    expect([exit, stderr]).toEqual([1, expect.stringContaining(`${subject} runs Consul or an earlier`)]);
+    expect([exit, stderr]).toEqual([1, expect.stringContaining(`${subject} runs Consul.`)]);
   }
   expect(await health({ status, body })).toMatchObject({ exit: 0, stderr: "" });
 });

@@ -48,7 +48,7 @@ export async function removeAbandoned(host: UnverifiedHost, file: string): Promi
 
   for (const name of (await files.listDirectory(folder || "./").catch(ignoreFileError)) ?? []) {
     const [, writtenStem, tag, pid] = namePattern.exec(name) ?? [];
-    // Consul and earlier releases write `FILE.unverified`.
+    // Consul writes `FILE.unverified`.
     if (tag === undefined && name !== `${stem}.unverified`) continue;
     const path = folder + name;
     const modifiedMs = await files.modifiedMs(path).catch(ignoreFileError);

@@ -162,7 +162,7 @@ export class ReplicationGuard {
     return { origin, bootstrapId: await fetchBootstrapId(primary, primaryDatacenter, round.signal) };
   }
 
-  /** Returns "" if the primary's leader runs Consul or an older release. */
+  /** Returns "" if the primary's leader runs Consul. */
   async #fetchOrigin({ kind, token: Token, signal }: GuardedRound): Promise<string> {
     const { clock, primary, primaryDatacenter: Datacenter } = this.#deps;
     if (clock.monotonicMs() < this.#unsupportedUntilMs && this.#record(kind).origin === "") return "";

@@ -41,7 +41,7 @@ export interface KnownServer {
   /** Node metadata; `null` while the catalog lacks the node. */
   readonly meta: Readonly<Record<string, string>> | null;
   readonly isReadReplica: boolean;
-  /** As leader, it leaves standbys and replicas without a vote. Consul and older releases do not. */
+  /** As leader, it leaves standbys and replicas without a vote. Consul does not. */
   readonly keepsRoles: boolean;
 }
 
@@ -54,7 +54,7 @@ interface LogPosition {
 export interface ServerLogStats extends LogPosition {
   /** Age of the leader's latest message. The leader itself reports 0. */
   readonly lastContactMs: number;
-  /** The voters according to this server. Absent from Consul and older releases. */
+  /** The voters according to this server. Absent from Consul. */
   readonly voterIds?: readonly string[];
 }
 

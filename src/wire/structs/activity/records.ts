@@ -44,5 +44,5 @@ const optionalStamp = {
   isEmpty: (stamp) => !stamp,
 } as Codec<ChangeStamp | null | undefined>;
 
-/** The field of `Stamped`. Consul and older releases ignore it. */
+/** The field of `Stamped`. Consul ignores it. */
 export const stampMember = { Stamp: field(optionalStamp, { ...emptyWire, json: null }) } as const;
