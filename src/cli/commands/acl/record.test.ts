@@ -28,7 +28,7 @@ Denied, so not in the rules: operator:read
 });
 
 test("starts a recording with a duration and stops it", async () => {
-  const started = await runFake(["acl", "record", "start", "-for=30m", token], world);
+  const started = await runFake(["acl", "record", "start", "-duration=30m", token], world);
   const stopped = await runFake(["acl", "record", "stop", token], world);
   expect([...started.sent, ...stopped.sent].map(({ method, target }) => `${method} ${target}`)).toEqual([
     `PUT /v1/acl/record/${token}?for=30m`,
