@@ -28,7 +28,7 @@ const toItem = pickOf(wireQueues.ClaimedItem, {
   Reason: true,
 });
 
-/** `Backoff` is "" if the queue has no settings. An older agent sends no `Attempts`, but `LockIndex` equals it. */
+/** `Backoff` is "" if the queue has no settings. */
 export type ClaimedItem = Read<typeof toItem>;
 
 const toOutcome = pickOf(wireQueues.AckOutcome, {
