@@ -1,23 +1,24 @@
 /**
  * Measures how long writes stop when the leader of three servers is killed, frozen or stopped:
  *
- *     bun bench/failover.ts [--program PROGRAM] [--multiplier N] [--only PATTERN] [--rounds N]
+ *     bun bench/failover.ts [--program PROGRAM]... [--multiplier N] [--only PATTERN] [--rounds N]
  *
- * The program is Proconsul or Consul, written to through a client agent, or one named `etcd`, through a follower. A
- * write starts every 25 ms. Prints one JSON line for each event: every round's longest gap between two
- * acknowledgements, and the failed writes of each round and in total.
+ * A program is Proconsul or Consul, written to through a client agent, or one named `etcd`, through a follower. Several
+ * run side by side, each with its default timing unless `--multiplier` is given. A write starts every 25 ms. Prints one
+ * JSON line for each program and event: every round's longest gap between two acknowledgements, and the failed writes
+ * of each round and in total.
  */
 import { basename } from "node:path";
 import { parseArgs } from "node:util";
 import { must } from "../src/lib/assert.ts";
-import { program } from "../tools/harness/program.ts";
+import { program as ownProgram } from "../tools/harness/program.ts";
 import { Cluster, until } from "./support/cluster.ts";
 import { median } from "./support/table.ts";
 
 const { values: options } = parseArgs({
   options: {
-    program: { type: "string", default: program },
-    multiplier: { type: "string", default: "5" },
+    program: { type: "string", multiple: true, default: [ownProgram] },
+    multiplier: { type: "string" },
     only: { type: "string", default: "" },
     rounds: { type: "string", default: "20" },
   },
@@ -26,13 +27,16 @@ const { values: options } = parseArgs({
 const events = { killed: "SIGKILL", frozen: "SIGSTOP", stopped: "SIGTERM" } as const;
 const servers = [0, 1, 2];
 const client = 3;
-const isEtcd = basename(options.program) === "etcd";
-await using cluster = new Cluster();
 
-const url = (node: number, port: number): string => `http://${cluster.addressOf(node)}:${port}`;
+interface Subject {
+  readonly program: string;
+  readonly isEtcd: boolean;
+  readonly cluster: Cluster;
+  url(node: number, port: number): string;
+}
 
-const etcdCommand = (node: number): readonly string[] => [
-  options.program,
+const etcdCommand = ({ program, cluster, url }: Subject, node: number): readonly string[] => [
+  program,
   `--name=n${node}`,
   `--data-dir=${cluster.folder}/${node}`,
   ...["listen", "advertise"].map((kind) => `--${kind}-client-urls=${url(node, 2379)}`),
@@ -41,7 +45,7 @@ const etcdCommand = (node: number): readonly string[] => [
 ];
 
 /** Resolves with "" on any failure. */
-function request(address: string, init: RequestInit = {}): Promise<string> {
+function request({ cluster }: Subject, address: string, init: RequestInit = {}): Promise<string> {
   const headers = { "X-Consul-Token": cluster.token };
   return fetch(address, { ...init, headers, signal: AbortSignal.timeout(30_000) })
     .then(async (response) => ({ isOk: response.ok, text: await response.text() }))
@@ -52,16 +56,18 @@ function request(address: string, init: RequestInit = {}): Promise<string> {
 }
 
 /** Returns the leader once all servers are healthy voters. */
-async function findLeader(): Promise<number | undefined> {
+async function findLeader(subject: Subject): Promise<number | undefined> {
+  const { isEtcd, url } = subject;
   await Bun.sleep(250);
   if (isEtcd) {
-    const metrics = await Promise.all(servers.map((one) => request(`${url(one, 2379)}/metrics`)));
+    const metrics = await Promise.all(servers.map((one) => request(subject, `${url(one, 2379)}/metrics`)));
     const isSettled = metrics.every((lines) => /^etcd_server_has_leader 1/mu.test(lines));
     return isSettled
       ? servers[metrics.findIndex((lines) => /^etcd_server_is_leader 1/mu.test(lines))]
       : undefined;
   }
-  const health = JSON.parse((await request(`${url(client, 8500)}/v1/operator/autopilot/health`)) || "{}") as {
+  const reply = await request(subject, `${url(client, 8500)}/v1/operator/autopilot/health`);
+  const health = JSON.parse(reply || "{}") as {
     readonly FailureTolerance?: number;
     readonly Servers: readonly { readonly Leader: boolean; readonly Name: string }[];
   };
@@ -69,19 +75,20 @@ async function findLeader(): Promise<number | undefined> {
   return leader && Number(leader.Name.slice(1));
 }
 
-async function measure(signal: NodeJS.Signals): Promise<{ gapMs: number; failed: number }> {
-  await until("a healthy cluster", findLeader);
+async function measure(subject: Subject, signal: NodeJS.Signals): Promise<{ gapMs: number; failed: number }> {
+  const { isEtcd, cluster, url } = subject;
+  await until("a healthy cluster", () => findLeader(subject));
   await Bun.sleep(3_000);
-  const leader = await until("a healthy cluster", findLeader);
+  const leader = await until("a healthy cluster", () => findLeader(subject));
   const victim = must(cluster.servers[leader], "the leader runs");
   let [lastMs, gapMs, failed] = [performance.now(), 0, 0];
   const write = async (): Promise<void> => {
     const reply = await (isEtcd
-      ? request(`${url((leader + 1) % 3, 2379)}/v3/kv/put`, {
+      ? request(subject, `${url((leader + 1) % 3, 2379)}/v3/kv/put`, {
           method: "POST",
           body: '{"key":"YQ==","value":"Yg=="}',
         })
-      : request(`${url(client, 8500)}/v1/kv/a`, { method: "PUT", body: "b" }));
+      : request(subject, `${url(client, 8500)}/v1/kv/a`, { method: "PUT", body: "b" }));
     if (reply === "") failed += 1;
     else [gapMs, lastMs] = [Math.max(gapMs, performance.now() - lastMs), performance.now()];
   };
@@ -102,21 +109,35 @@ async function measure(signal: NodeJS.Signals): Promise<{ gapMs: number; failed:
   return { gapMs: measuredMs, failed };
 }
 
-const config = {
-  limits: { http_max_conns_per_client: 2_000 },
-  performance: { raft_multiplier: Number(options.multiplier) },
-};
-await cluster.start({
-  program: options.program,
-  ...(isEtcd ? { command: etcdCommand } : { clientCount: 1, config, isSecured: true }),
-});
-for (const [event, signal] of Object.entries(events)) {
-  if (!new RegExp(options.only, "u").test(event)) continue;
-  const runs = [];
-  for (let round = 0; round < Number(options.rounds); round += 1) runs.push(await measure(signal));
-  const gapsMs = runs.map(({ gapMs }) => gapMs).toSorted((a, b) => a - b);
-  const failed = runs.reduce((sum, run) => sum + run.failed, 0);
-  const failedByRound = runs.map((run) => run.failed);
-  const failures = { failed, medianFailed: median(failedByRound), failedByRound };
-  console.log(JSON.stringify({ event, medianMs: gapsMs[gapsMs.length >> 1], gapsMs, ...failures }));
+async function run(program: string): Promise<void> {
+  await using cluster = new Cluster();
+  const isEtcd = basename(program) === "etcd";
+  const url = (node: number, port: number): string => `http://${cluster.addressOf(node)}:${port}`;
+  const subject = { program, isEtcd, cluster, url };
+  const { multiplier } = options;
+  const config = {
+    limits: { http_max_conns_per_client: 2_000 },
+    performance: multiplier === undefined ? {} : { raft_multiplier: Number(multiplier) },
+  };
+  // `cluster init` would write a multiplier.
+  const agents = { clientCount: 1, config, isSecured: true, skipsInit: multiplier === undefined };
+  await cluster.start({ program, ...(isEtcd ? { command: (node) => etcdCommand(subject, node) } : agents) });
+
+  for (const [event, signal] of Object.entries(events)) {
+    if (!new RegExp(options.only, "u").test(event)) continue;
+    const runs = [];
+    for (let round = 0; round < Number(options.rounds); round += 1) runs.push(await measure(subject, signal));
+    const gapsMs = runs.map(({ gapMs }) => gapMs).toSorted((a, b) => a - b);
+    const failedByRound = runs.map(({ failed }) => failed);
+    const failed = failedByRound.reduce((sum, count) => sum + count, 0);
+    const failures = { failed, medianFailed: median(failedByRound), failedByRound };
+    console.log(
+      JSON.stringify({ program, event, medianMs: gapsMs[gapsMs.length >> 1], gapsMs, ...failures }),
+    );
+  }
+}
+
+// A failure must not end the process while the other clusters run.
+for (const result of await Promise.allSettled(options.program.map(run))) {
+  if (result.status === "rejected") throw result.reason;
 }

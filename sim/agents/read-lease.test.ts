@@ -96,7 +96,8 @@ describe.each([
   }
 
   test("ends a session that is due, but none whose renewal waits", () => {
-    const cluster = new SimCluster({ plan }).start();
+    // A successor would restart both TTLs.
+    const cluster = new SimCluster({ plan: { ...plan, raftOptions: { silenceTimeoutMs: 0 } } }).start();
     const { leader, term } = cluster;
     const send = (line: string, body?: object) => cluster.run(() => http(leader, line, { body }));
     const create = (Name: string) =>

@@ -3,6 +3,7 @@
  *
  * Fault kinds are disabled at random (swarm testing): a little of every fault hides bugs that a lot of one exposes.
  */
+import { defaultSilenceTimeoutMs } from "../../src/config/build/build-cluster.ts";
 import type { Rng } from "../../src/lib/rng.ts";
 import { defaultRaftOptions, type RaftOptions } from "../../src/raft/core/options.ts";
 import type { DiskPlan } from "./disk.ts";
@@ -119,13 +120,17 @@ export function healedNetwork({ network }: ClusterPlan): NetworkPlan {
   return { ...network, longDelayRate: 0, lossRate: 0, copyRate: 0 };
 }
 
-/** Scales the product's timeouts, from which Raft derives its read lease. */
+/** Scales the product's timeouts, from which Raft derives its read lease. 5 stands for the default timing. */
 export function raftTimeouts(
   multiplier: number,
-): Pick<RaftOptions, "heartbeatTimeoutMs" | "electionTimeoutMs" | "leaderLeaseTimeoutMs"> {
+): Pick<
+  RaftOptions,
+  "heartbeatTimeoutMs" | "electionTimeoutMs" | "leaderLeaseTimeoutMs" | "silenceTimeoutMs"
+> {
   return {
     heartbeatTimeoutMs: defaultRaftOptions.heartbeatTimeoutMs * multiplier,
     electionTimeoutMs: defaultRaftOptions.electionTimeoutMs * multiplier,
     leaderLeaseTimeoutMs: defaultRaftOptions.leaderLeaseTimeoutMs * multiplier,
+    silenceTimeoutMs: multiplier === 5 ? defaultSilenceTimeoutMs : 0,
   };
 }

@@ -176,6 +176,8 @@ function drawFaults(rng: Rng): Faults {
     preVote: true,
     heartbeatTimeoutMs: timeoutMs,
     electionTimeoutMs: timeoutMs,
+    // Within the lease, which the followers must still wait out.
+    silenceTimeoutMs: plan.skew % 2 === 0 ? 0 : Math.ceil(timeoutMs / 3),
   };
   // Most of these plans have the partitions that endanger a lease, and no fault that suspends its check.
   const forLeases = {

@@ -129,10 +129,13 @@ export interface EtcdConfig {
 
 export interface RaftConfig {
   readonly protocol: number;
-  readonly multiplier: number;
+  /** Undefined unless the configuration sets one. */
+  readonly multiplier: number | undefined;
   readonly electionTimeoutMs: number;
   readonly heartbeatTimeoutMs: number;
   readonly leaderLeaseTimeoutMs: number;
+  /** Silence of the leader after which the voters elect early; 0 with an explicit multiplier. */
+  readonly silenceTimeoutMs: number;
   readonly snapshotThreshold: number;
   readonly snapshotIntervalMs: number;
   readonly trailingLogs: number;

@@ -326,7 +326,13 @@ describe("presets", () => {
       ports: { grpc: 8502, grpcTls: 8503 },
       ui: { enabled: true, contentPath: "/ui/" },
       log: { level: "DEBUG" },
-      raft: { multiplier: 1, electionTimeoutMs: 52, heartbeatTimeoutMs: 35, leaderLeaseTimeoutMs: 20 },
+      raft: {
+        multiplier: 1,
+        silenceTimeoutMs: 0,
+        electionTimeoutMs: 52,
+        heartbeatTimeoutMs: 35,
+        leaderLeaseTimeoutMs: 20,
+      },
     });
   });
 
@@ -343,7 +349,8 @@ describe("presets", () => {
       sessionTtlMinMs: 0,
       queryTimes: { defaultMs: 300_000, maxMs: 600_000, discoveryMaxStaleMs: undefined },
       raft: {
-        multiplier: 5,
+        multiplier: undefined,
+        silenceTimeoutMs: 1_500,
         electionTimeoutMs: 5_000,
         heartbeatTimeoutMs: 5_000,
         leaderLeaseTimeoutMs: 2_500,

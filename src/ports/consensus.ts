@@ -17,7 +17,7 @@ export class NoLeaderError extends ProconsulError {
   }
 }
 
-/** The proposal was rejected because this server is not the leader. */
+/** This server is not the leader, and the proposal will never be applied. */
 export class NotLeaderError extends ProconsulError {
   readonly code = "not-leader";
   constructor() {

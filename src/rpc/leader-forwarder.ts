@@ -22,6 +22,8 @@ export interface LeaderForwarderDeps extends ServerCaller {
   readonly timeouts: CallTimeouts;
   readonly clock: Clock;
   status(): Pick<ConsensusStatus, "leaderId" | "leaderAddress" | "unfollowedLeader">;
+  /** See `ServerMonitorDeps`. */
+  readonly goneWriteMs?: number;
   /** Uniform integer below `limit`. */
   random(limit: number): number;
 }

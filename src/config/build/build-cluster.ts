@@ -8,11 +8,14 @@ import { messageOf } from "../../lib/errors.ts";
 import { parseCidr, renderCidr } from "../../lib/ip.ts";
 
 const multiplierMax = 10;
+/** Outlasts the read lease, and a retransmission on a slow link. */
+export const defaultSilenceTimeoutMs = 1_500;
 
 /** Raft's timing and snapshots. The multiplier scales timeouts: 1 on a fast network, 5 by default. */
 export function buildRaft(context: BuildContext): RaftConfig {
   const { settings, problems } = context;
-  const multiplier = settings.number("performance.raft_multiplier") ?? 5;
+  const explicit = settings.number("performance.raft_multiplier");
+  const multiplier = explicit ?? 5;
   if (multiplier < 1 || multiplier > multiplierMax) {
     problems.stop(
       `performance.raft_multiplier cannot be ${multiplier}. Must be between 1 and ${multiplierMax}`,
@@ -29,10 +32,11 @@ export function buildRaft(context: BuildContext): RaftConfig {
 
   return {
     protocol: 3,
-    multiplier,
+    multiplier: explicit,
     electionTimeoutMs: durationMs(context, "consul.raft.election_timeout") * multiplier,
     heartbeatTimeoutMs: durationMs(context, "consul.raft.heartbeat_timeout") * multiplier,
     leaderLeaseTimeoutMs: durationMs(context, "consul.raft.leader_lease_timeout") * multiplier,
+    silenceTimeoutMs: explicit === undefined ? defaultSilenceTimeoutMs : 0,
     snapshotThreshold: settings.number("raft_snapshot_threshold") ?? 0,
     snapshotIntervalMs: durationMs(context, "raft_snapshot_interval"),
     trailingLogs: settings.number("raft_trailing_logs") ?? 0,

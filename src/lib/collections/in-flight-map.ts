@@ -17,6 +17,11 @@ export class InFlightMap<K, V extends object> {
     return this.#boxes.size;
   }
 
+  /** Returns a copy of the keys, in insertion order. */
+  keys(): readonly K[] {
+    return [...this.#boxes.keys()];
+  }
+
   get(key: K): V | undefined {
     return this.#boxes.get(key)?.value;
   }
@@ -39,9 +44,11 @@ export class InFlightMap<K, V extends object> {
 
   /** Removes the entries whose keys match, and returns their values in insertion order. */
   takeAll(matches: (key: K) => boolean = () => true): readonly V[] {
-    return [...this.#boxes.keys()].filter(matches).flatMap((key) => {
-      const value = this.take(key);
-      return value === undefined ? [] : [value];
-    });
+    return this.keys()
+      .filter(matches)
+      .flatMap((key) => {
+        const value = this.take(key);
+        return value === undefined ? [] : [value];
+      });
   }
 }

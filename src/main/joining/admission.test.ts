@@ -42,6 +42,24 @@ test("a server admits only to its datacenter, and other servers only with its CA
   expect(await rejection(admit({ Role: "server" }))).toThrow("has no CA key");
 });
 
+test.each([
+  [{}, 0],
+  [{ raft_multiplier: 5 }, 5],
+])("a server with the settings %j passes on the multiplier %d", async (performance, RaftMultiplier) => {
+  const own = testLoad("-config-file f.json", { "f.json": { performance } }).config;
+  const rpc = { call: async () => ({}) as never };
+  const request = JoinRequest.make({
+    Datacenter: "dc1",
+    ID: "a".repeat(12),
+    Node: "web",
+    MachineKey: "k".repeat(32),
+    Role: "client",
+  });
+  expect(await admitMachine({ ...deps, config: own, rpc }, request, undefined)).toMatchObject({
+    RaftMultiplier,
+  });
+});
+
 test("only a known agent token reveals more than public facts", async () => {
   const verify = (AgentToken: string) => verifyMember(deps, VerifyRequest.make({ AgentToken }));
   expect(await verify(rootSecret)).toMatchObject({ HasAgentToken: true, ExternalLog: "etcd" });

@@ -98,7 +98,7 @@ export async function admitMachine(
     ACLDownPolicy: acl.downPolicy,
     ACLKeyListPolicy: acl.keyListPolicy,
     ConnectEnabled: config.connectEnabled,
-    RaftMultiplier: config.raft.multiplier,
+    RaftMultiplier: config.raft.multiplier ?? 0,
     ExternalLog: consensus.status().externalLog?.engine ?? "",
   };
 }

@@ -16,7 +16,7 @@ import { ballastIn } from "../../runtime/raft-store/ballast.ts";
 import { Reserve } from "../../runtime/raft-store/reserve.ts";
 import { withReserve } from "../../runtime/raft-store/reserved-stores.ts";
 import { refuseEtcdMarker } from "../../runtime/etcd/marker.ts";
-import { withOlderCandidates } from "./older-candidates.ts";
+import { electsEarly, withOlderCandidates } from "./older-candidates.ts";
 import { encodeRaise } from "../../server/quorum/lost-indexes.ts";
 import type { StateStore } from "../../state/store/store.ts";
 import { knownVotersOf, yieldToCluster } from "./bootstrap/former-cluster.ts";
@@ -138,6 +138,7 @@ async function startRaft(
         heartbeatTimeoutMs: raft.heartbeatTimeoutMs,
         electionTimeoutMs: raft.electionTimeoutMs,
         leaderLeaseTimeoutMs: raft.leaderLeaseTimeoutMs,
+        silenceTimeoutMs: raft.silenceTimeoutMs,
         trailingLogs: raft.trailingLogs,
         soleVoterCampaignsAtOnce: deps.defersElection !== true,
         ...host?.raftOptions,
@@ -150,6 +151,7 @@ async function startRaft(
       },
       ...(bootstraps ? { bootstrap: [{ id: deps.nodeId, address, voter: true }] } : {}),
       wasMember: formerVoters !== undefined,
+      electsEarly: (voters) => deps.cluster !== undefined && electsEarly(deps.cluster, voters),
       damage,
       indexFloor:
         floor === undefined ? undefined : { index: floor, encodeRaise: (raise) => encodeRaise(store, raise) },

@@ -5,7 +5,7 @@ import { MemoryNetwork } from "../../raft/node/transport/memory-transport.ts";
 import { InstantConsensus, testPool } from "../../server/testing/kit.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { entryFromJson } from "../../wire/structs/config/from-json.ts";
-import { withOlderCandidates } from "./older-candidates.ts";
+import { electsEarly, withOlderCandidates } from "./older-candidates.ts";
 import { proposeConfigEntry } from "../../fsm/mesh/config-commands.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
 
@@ -33,6 +33,19 @@ test("a provisional vote becomes a grant only for an older candidate among two v
   expect(await voteFor(consul, 2)).toMatchObject({ message: { granted: true } });
   expect(await voteFor(consul, 3)).toMatchObject({ message: { granted: false } });
   expect(await voteFor(current, 2)).toMatchObject({ message: { granted: false, provisional: true } });
+});
+
+test.each<[string, readonly Member[], boolean]>([
+  ["this release", [current], true],
+  ["a failed server of this release", [{ ...current, status: "failed" }], true],
+  ["1.0.0-rc.4", [{ ...current, tags: { ...current.tags, ft_proconsul: "15" } }], false],
+  ["Consul", [consul], false],
+  ["Consul under a new name", [current, { ...consul, name: "renamed" }], false],
+  ["unknown to gossip", [], false],
+])("early elections beside a voter that is %s", (_name, others, wanted) => {
+  const nonvoter = { ...consul, name: "replica", tags: { ...consulTags, id: "replica" } };
+  const pool = { ...testPool, members: () => [self, nonvoter, ...others] };
+  expect(electsEarly({ pool }, [self.tags["id"]!, "other"])).toBe(wanted);
 });
 
 test("a candidate that would lose a stored field gets no vote", async () => {

@@ -1,4 +1,4 @@
-/** Adapts this server's votes to candidates that run Consul or an earlier release. */
+/** Adapts this server's elections to voters that run Consul or an earlier release. */
 import { replicatedAdditions } from "../../server/stored-additions.ts";
 import { VersionGate } from "../../wire/gossip/version-gate.ts";
 import type { RaftRequest } from "../../raft/core/messages.ts";
@@ -25,6 +25,18 @@ export function withOlderCandidates(cluster: Cluster, store: StateStore, datacen
     );
     if (error !== undefined) return Promise.resolve({ kind: "error", error });
     return handle().then((reply) => settleProvisional(cluster, candidate, reply));
+  });
+}
+
+/**
+ * Tests whether gossip knows each voter to have early elections. An older leader fails its writes in flight when it is
+ * deposed, and Consul's closed connection counts as a granted pre-vote.
+ */
+export function electsEarly({ pool }: Pick<Cluster, "pool">, voters: readonly string[]): boolean {
+  const servers = serverMembers(pool);
+  return voters.every((id) => {
+    const levels = servers.filter(({ info }) => info.id === id).map(({ member }) => featureLevelOf(member));
+    return levels.length > 0 && Math.min(...levels) >= features.earlyElections.level;
   });
 }
 

@@ -212,10 +212,12 @@ function openDatacenters(
 }
 
 function leaderForwarder(
-  { clock, rng }: ServerCoreDeps,
+  { clock, rng, config }: ServerCoreDeps,
   deps: Omit<LeaderForwarderDeps, "clock" | "random">,
 ): LeaderForwarder {
-  return new LeaderForwarder({ ...deps, clock, random: (limit) => rng.below(limit) });
+  // An early election must not fail the writes of a pause that the normal timeout would outlast.
+  const goneWriteMs = config.raft.silenceTimeoutMs > 0 ? config.raft.heartbeatTimeoutMs : 0;
+  return new LeaderForwarder({ ...deps, clock, goneWriteMs, random: (limit) => rng.below(limit) });
 }
 
 function openRpcPool(

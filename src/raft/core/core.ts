@@ -445,7 +445,7 @@ export class RaftCore {
     this.#state.forgetLeader();
     this.#state.enterTerm(term);
     // A deposed leader's election timer is stale. Reset it, or it would campaign immediately.
-    if (wasLeading !== undefined) this.#timer.recordContact();
+    if (wasLeading !== undefined) this.#timer.recordDeposition();
   }
 
   /** Steps down without changing the term. */

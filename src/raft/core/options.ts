@@ -10,6 +10,7 @@ export interface RaftOptions {
   readonly heartbeatTimeoutMs: number;
   readonly electionTimeoutMs: number;
   readonly leaderLeaseTimeoutMs: number;
+  readonly silenceTimeoutMs: number;
   readonly commitTimeoutMs: number;
   readonly appendEntriesMax: number;
   readonly appendBytesMax: number;
@@ -58,6 +59,12 @@ export const raftOptionTable: { readonly [Key in keyof RaftOptions]: OptionRow<R
     min: 5,
     max: hourMs,
     help: "A leader without contact from a quorum for this long holds proposals. Bounds the read lease. At most the heartbeat timeout.",
+  },
+  silenceTimeoutMs: {
+    value: 0,
+    min: 0,
+    max: hourMs,
+    help: "A voter treats a leader that is silent for this long like one that refuses connections. No effect at 0, or from the heartbeat timeout on.",
   },
   commitTimeoutMs: {
     value: 50,

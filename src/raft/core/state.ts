@@ -47,6 +47,7 @@ export class RaftState {
   readonly rng: Rng;
   readonly codec: ConfigurationCodec;
   readonly commandProblem: (entry: Entry) => string | undefined;
+  readonly electsEarly: (voters: readonly ServerId[]) => boolean;
   readonly log: RaftLog;
   readonly membership: Membership;
   readonly outbox = new Outbox();
@@ -95,6 +96,7 @@ export class RaftState {
     this.rng = start.rng;
     this.codec = start.codec;
     this.commandProblem = start.commandProblem ?? (() => undefined);
+    this.electsEarly = start.electsEarly ?? (() => true);
     this.newClusterId = start.newClusterId;
 
     const { clusterId } = start.hardState;

@@ -29,6 +29,8 @@ export interface RaftStart {
   readonly codec: ConfigurationCodec;
   /** Validates a replicated command and returns the error, if any. By default all commands are valid. */
   readonly commandProblem?: (entry: Entry) => string | undefined;
+  /** Tests whether all these voters take part in an election after `silenceTimeoutMs`. By default they do. */
+  readonly electsEarly?: ((voters: readonly ServerId[]) => boolean) | undefined;
   readonly log: LogView;
   readonly hardState: HardState;
   readonly snapshot: SnapshotMetadata | undefined;

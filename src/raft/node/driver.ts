@@ -12,7 +12,7 @@ import { assert } from "../../lib/assert.ts";
 import type { Clock, MonotonicMs } from "../../lib/clock.ts";
 import type { StateMachine } from "../../ports/consensus.ts";
 import type { Log } from "../../lib/log.ts";
-import { logIndex } from "../../domain/log-index.ts";
+import { logIndex, type LogIndex } from "../../domain/log-index.ts";
 import type { Metrics } from "../../lib/metrics.ts";
 import type { Rng } from "../../lib/rng.ts";
 import type { RaftCore } from "../core/core.ts";
@@ -131,6 +131,7 @@ export class Driver {
   #isStopped = false;
   #isDiskHung = false;
   #serving: Disposable | undefined;
+  #givingUp: Disposable | undefined;
   #timer: { readonly atMs: number; readonly handle: Disposable } | undefined;
   /** Time of the latest scheduled step. Messages that arrived before it are read before the next one. */
   #turnMs: MonotonicMs;
@@ -309,6 +310,7 @@ export class Driver {
     this.#isStopped = true;
     this.#sampling?.[Symbol.dispose]();
     this.#serving?.[Symbol.dispose]();
+    this.#givingUp?.[Symbol.dispose]();
     this.#timer?.handle[Symbol.dispose]();
     this.#nextBatch.release();
     this.#inputs = [];
@@ -413,7 +415,7 @@ export class Driver {
 
     // Register the waiters before applying, so that each result finds its proposal.
     for (const outcome of effects.outcomes) this.pending.settle(outcome);
-    if (effects.lostFrom !== undefined) this.pending.lostFrom(effects.lostFrom);
+    if (effects.lostFrom !== undefined) this.#stepDown(effects.lostFrom);
     if (effects.stuckFrom !== undefined) {
       this.pending.lostFrom(effects.stuckFrom, () =>
         this.#isDiskHung ? new DiskStalledPendingError() : new DiskFullPendingError(),
@@ -441,6 +443,14 @@ export class Driver {
     this.compactor.applied();
     // Start the commit last, because the store may block the thread while it syncs.
     if (!this.#isStopped) this.#commits.start();
+  }
+
+  /** Lets the uncommitted commands wait for their outcome, for as long as an election may take. */
+  #stepDown(lostFrom: LogIndex): void {
+    const { core, clock, options } = this.#deps;
+    this.pending.stepDown(lostFrom, core.status().term);
+    this.#givingUp?.[Symbol.dispose]();
+    this.#givingUp = clock.after(2 * options.electionTimeoutMs, () => this.pending.giveUp());
   }
 
   #reportWait(): void {

@@ -1,7 +1,16 @@
-/** Tracks waiting callers: requests to the core by ID, and appended proposals by log index. */
+/**
+ * Tracks waiting callers: requests to the core by ID, and appended proposals by log index.
+ *
+ * A deposed leader learns the outcome of its commands from the entries that it applies (R26):
+ *
+ *     at the command's index, in its term      committed: it gets its result
+ *     at or before its index, in a later term  lost, since terms never decrease within a log: it may be repeated
+ *     anything else at its index; a snapshot   unknown
+ */
 import { unreachable } from "../../lib/assert.ts";
+import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { InFlightMap } from "../../lib/collections/in-flight-map.ts";
-import { LeadershipLostError } from "../../ports/consensus.ts";
+import { LeadershipLostError, NotLeaderError } from "../../ports/consensus.ts";
 import type { LogIndex, Term } from "../../domain/log-index.ts";
 import type { Outcome } from "../core/effects.ts";
 import type { SnapshotMetadata } from "../core/entry.ts";
@@ -11,6 +20,8 @@ import { refusalError } from "./refusal.ts";
 export interface EntryWaiter {
   /** Decoded command, passed to the state machine. */
   readonly decoded?: unknown;
+  /** Set if only its own entries give the proposal an effect. A restore takes effect before its no-op. */
+  readonly isRepeatable?: boolean | undefined;
   readonly resolve: (value: unknown) => void;
   readonly reject: (error: unknown) => void;
 }
@@ -27,15 +38,19 @@ interface RequestWaiter {
   readonly reject: (error: unknown) => void;
 }
 
+type Appended = InFlightMap<number, EntryWaiter & { readonly term: Term }>;
+
 export class Pending {
   readonly #entries = new InFlightMap<number, EntryWaiter>();
   readonly #requests = new InFlightMap<number, RequestWaiter>();
-  readonly #appended = new InFlightMap<number, EntryWaiter & { readonly term: Term }>();
+  readonly #appended: Appended = new InFlightMap();
+  /** Uncommitted commands by the term that has ended. A later term of this server may use their indexes again. */
+  readonly #deposed = new Map<Term, Appended>();
   #lastId = 0;
 
   /** Number of unresolved proposals. */
   get size(): number {
-    return this.#entries.size + this.#appended.size;
+    return this.#entries.size + this.#appendedMaps().reduce((sum, { size }) => sum + size, 0);
   }
 
   /** Registers a proposal and returns its ID. It resolves when its last entry is applied. */
@@ -72,23 +87,50 @@ export class Pending {
     }
   }
 
-  /** Removes and returns the proposal that ends at `index`. Rejects it instead if another term's entry replaced it. */
+  /** Removes and returns the proposal that ends in this committed entry. Rejects those that the entry rules out. */
   take(index: LogIndex, term: Term): EntryWaiter | undefined {
-    const waiter = this.#appended.take(index);
-    if (waiter === undefined) return undefined;
-    if (waiter.term === term) return waiter;
-    waiter.reject(new LeadershipLostError());
-    return undefined;
+    let found = takeMatching(this.#appended, index, term);
+    if (this.#deposed.size === 0) return found;
+
+    for (const [ownTerm, waiters] of this.#deposed) {
+      if (ownTerm < term) for (const waiter of waiters.takeAll()) waiter.reject(new NotLeaderError());
+      found = takeMatching(waiters, index, term) ?? found;
+      if (waiters.size === 0) this.#deposed.delete(ownTerm);
+    }
+    return found;
   }
 
-  /** Rejects the proposals from `index` on, whose outcome is unknown. The default error is lost leadership. */
-  lostFrom(index: LogIndex, error: () => Error = () => new LeadershipLostError()): void {
+  /**
+   * Ends a leadership whose proposals from `index` on are uncommitted. If this server has seen a later term, its
+   * commands wait for the successor's log until `giveUp`. The others are rejected.
+   */
+  stepDown(index: LogIndex, currentTerm: Term): void {
+    for (const at of this.#appended.keys()) {
+      const waiter = at >= index ? this.#appended.take(at) : undefined;
+      if (waiter?.isRepeatable === true && waiter.term < currentTerm) {
+        getOrCreate(this.#deposed, waiter.term, (): Appended => new InFlightMap()).set(at, waiter);
+      } else waiter?.reject(new LeadershipLostError());
+    }
+  }
+
+  /** Rejects the commands that still wait since a step-down. Their outcome is unknown. */
+  giveUp(): void {
+    for (const waiters of this.#deposed.values()) {
+      for (const waiter of waiters.takeAll()) waiter.reject(new LeadershipLostError());
+    }
+    this.#deposed.clear();
+  }
+
+  /** Rejects the proposals from `index` on, whose outcome is unknown. */
+  lostFrom(index: LogIndex, error: () => Error): void {
     for (const waiter of this.#appended.takeAll((at) => at >= index)) waiter.reject(error());
   }
 
   /** Rejects the proposals through `index`, which a snapshot skipped. Their outcome is unknown. */
   lostThrough(index: LogIndex, error: () => Error = () => new LeadershipLostError()): void {
-    for (const waiter of this.#appended.takeAll((at) => at <= index)) waiter.reject(error());
+    for (const waiters of this.#appendedMaps()) {
+      for (const waiter of waiters.takeAll((at) => at <= index)) waiter.reject(error());
+    }
   }
 
   /** Registers a proposal under the ID of a completed request. */
@@ -102,9 +144,13 @@ export class Pending {
   }
 
   rejectAll(error: unknown): void {
-    for (const waiters of [this.#entries, this.#requests, this.#appended]) {
+    for (const waiters of [this.#entries, this.#requests, ...this.#appendedMaps()]) {
       for (const waiter of waiters.takeAll()) waiter.reject(error);
     }
+  }
+
+  #appendedMaps(): readonly Appended[] {
+    return [...this.#deposed.values(), this.#appended];
   }
 
   #settleEntry(waiter: EntryWaiter, outcome: Outcome): void {
@@ -114,6 +160,7 @@ export class Pending {
       case "proposed":
         this.#appended.set(outcome.firstIndex + outcome.count - 1, {
           decoded: waiter.decoded,
+          isRepeatable: waiter.isRepeatable,
           resolve: waiter.resolve,
           reject: waiter.reject,
           term: outcome.term,
@@ -127,4 +174,12 @@ export class Pending {
         return unreachable(outcome);
     }
   }
+}
+
+/** Removes and returns the proposal that ends at `index`. Rejects it instead if another term's entry replaced it. */
+function takeMatching(waiters: Appended, index: LogIndex, term: Term): EntryWaiter | undefined {
+  const waiter = waiters.take(index);
+  if (waiter === undefined || waiter.term === term) return waiter;
+  waiter.reject(new LeadershipLostError());
+  return undefined;
 }

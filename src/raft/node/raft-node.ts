@@ -26,7 +26,7 @@ import { RaftCore } from "../core/core.ts";
 import type { ConfigurationChange, Input, Leadership, Proposal } from "../core/effects.ts";
 import { clusterIdEntry, entryType, serverId, type SnapshotMetadata } from "../core/entry.ts";
 import { checkOptions, type RaftOptions } from "../core/options.ts";
-import type { RaftStatus } from "../core/status.ts";
+import type { RaftStart, RaftStatus } from "../core/status.ts";
 import { chunkBytes, toChunks } from "./chunking.ts";
 import type { SnapshotSettings } from "./compaction/policy.ts";
 import { Commands } from "./commands.ts";
@@ -58,6 +58,7 @@ export interface RaftNodeOptions {
   readonly bootstrap?: readonly ConsensusServer[];
   /** See `RaftStart`. */
   readonly wasMember?: boolean;
+  readonly electsEarly?: RaftStart["electsEarly"];
   /** The damage for which the stores were replaced by empty ones, if they just were. */
   readonly damage?: string | undefined;
   /** Set after a recovery by `peers.json`. */
@@ -357,7 +358,7 @@ export class RaftNode implements Consensus {
         metrics.timer("raft.commitTime", clock.monotonicMs() - startMs);
         resolve(value);
       };
-      const proposalId = driver.pending.entry({ decoded, resolve: done, reject: failed });
+      const proposalId = driver.pending.entry({ decoded, isRepeatable: true, resolve: done, reject: failed });
       driver.propose({ kind: "propose", proposalId, entries }, startMs);
     });
   }
@@ -573,6 +574,7 @@ export async function openRaftNode(deps: NodeDeps, options: RaftNodeOptions): Pr
     hardState: store.hardState,
     snapshot,
     wasMember: options.wasMember,
+    electsEarly: options.electsEarly,
     newClusterId: newClusterId(deps.rng.fork("cluster-id")),
     nowMs: clock.monotonicMs(),
   });

@@ -62,6 +62,8 @@ export interface ServerMonitorDeps extends ServerCaller {
   successors?(): readonly RpcServer[];
   /** Reports whether gossip or an election has removed the server from its role. */
   isGone?(server: RpcServer): boolean;
+  /** Lengthens a write's wait for a server that is gone, since a leader that has only paused still settles it. */
+  readonly goneWriteMs?: number | undefined;
   /** Called repeatedly while a server is silent and another responds. */
   onSilent?(server: RpcServer, responder: RpcServer): void;
   /** Called repeatedly while a server is not current and another is. */
@@ -318,7 +320,10 @@ export class ServerMonitor {
   #handleSilence(watch: ServerWatch, isRepeatDue: boolean): void {
     const { server } = watch;
     this.#recordFailure(server);
-    if (this.#deps.isGone?.(server) === true) watch.abandon(abandonAfterMsMin.gone);
+    if (this.#deps.isGone?.(server) === true) {
+      const { gone } = abandonAfterMsMin;
+      watch.abandon({ ...gone, write: Math.max(gone.write, this.#deps.goneWriteMs ?? 0) });
+    }
     const alternatives = this.#deps.alternatives?.(server);
     if (alternatives?.length === 0) watch.abandon(abandonAfterMsMin.noneAlive);
     if (!isRepeatDue) return;

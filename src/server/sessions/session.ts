@@ -73,8 +73,10 @@ async function apply(server: ServerContext, request: SessionRequest, caller: Cal
   );
   const result = unlessRefused(outcome, "apply failed: ");
 
+  // A successor that has committed the session also runs its timer.
+  const hasTimer = ttlMs > 0 && server.consensus.status().role === "leader";
   if (request.Op === "destroy") server.sessionTimers.forget(Session.ID.toLowerCase());
-  else if (ttlMs > 0) server.sessionTimers.renew(Session.ID, ttlMs);
+  else if (hasTimer) server.sessionTimers.renew(Session.ID, ttlMs);
   server.metrics.timer("session.apply", server.clock.monotonicMs() - startMs);
   return result ?? "";
 }

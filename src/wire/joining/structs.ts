@@ -76,7 +76,7 @@ export const JoinReply = struct("ClusterJoinReply", {
   /** Secrets of the node's tokens. */
   AgentToken: str,
   DNSToken: str,
-  /** 0 from a server of 0.6. */
+  /** 0 if the server's configuration sets none, and from a server of 0.6. */
   RaftMultiplier: uint,
   /** Engine that holds the log, such as "etcd"; "" for Raft, and from a server of 0.6. */
   ExternalLog: str,

@@ -74,7 +74,7 @@ async function start(agent: number): Promise<void> {
     disable_update_check: true,
     connect: { enabled: true },
     limits: { http_max_conns_per_client: 0, rpc_max_conns_per_client: 0 },
-    performance: { raft_multiplier: Number(options.multiplier) },
+    performance: options.multiplier === "default" ? {} : { raft_multiplier: Number(options.multiplier) },
     acl: { enabled: true, default_policy: "deny", tokens: { initial_management: secret, agent: secret } },
     ...(agent < 3 && { ...server, ...(options.etcd === undefined ? { bootstrap_expect: 3 } : etcd) }),
   };

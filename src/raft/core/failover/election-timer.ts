@@ -8,6 +8,7 @@
  *     last contact ──── the leader's lease + 5 % ────▶ grants votes ── 20 ms or more ──▶ pre-vote ── 100, 200, … ms ──▶
  *
  * A refusal may be false, as from a firewall. That is safe, because the lease still holds and a quorum must agree.
+ * A dead host refuses nothing, so a silence of `silenceTimeoutMs` counts as a refusal.
  *
  * A real vote stops the timer until it is durable (R24):
  *
@@ -27,6 +28,8 @@ export class ElectionTimer {
   #campaignMs = 0;
   /** Time at which the leader is given up. */
   #releaseMs = Infinity;
+  /** Time at which the leader's silence counts as a refusal. */
+  #silentMs = Infinity;
   /** Limits the next round after a refusal. */
   #roundMs = Infinity;
   /** Time at which the rounds after a refusal start over, unless one has led to a vote. */
@@ -46,7 +49,7 @@ export class ElectionTimer {
   }
 
   get wakeAtMs(): number {
-    return Math.min(this.#campaignMs, this.#releaseMs);
+    return Math.min(this.#campaignMs, this.#releaseMs, this.#silentMs);
   }
 
   /** The leader's lease, until the normal timeout could have expired. */
@@ -71,6 +74,7 @@ export class ElectionTimer {
     this.#leaseMs = leaseMs;
     this.#leaseEndMs = Math.max(this.#leaseEndMs, nowMs + rules.leaseWaitMs(leaseMs ?? 0));
     this.#releaseMs = Math.max(nowMs + options.heartbeatTimeoutMs, this.#leaseEndMs);
+    this.#silentMs = options.silenceTimeoutMs > 0 ? nowMs + options.silenceTimeoutMs : Infinity;
     this.#roundMs = Infinity;
     this.#voteCount = 0;
     this.#votedMs = undefined;
@@ -90,8 +94,18 @@ export class ElectionTimer {
       Math.max(earliestMs, this.#leaseEndMs) + rng.below(Math.ceil(options.electionTimeoutMs / 2));
   }
 
+  /**
+   * Waits for the successor of this leader as for a leader. If this server has only paused, it may have spoiled the
+   * election on its return, and have the only log that can win the next.
+   */
+  recordDeposition(): void {
+    const { options } = this.#state;
+    this.recordContact(options.silenceTimeoutMs > 0 ? readLeaseMs(options) : undefined);
+  }
+
   /** Postpones a campaign while a leader that this server rejects is alive, since the others may follow it. */
   recordRejectedLeader(): void {
+    this.#silentMs = Infinity;
     this.#roundMs = Infinity;
     if (!this.isSyncing) this.restart(this.#state.options.heartbeatTimeoutMs);
   }
@@ -108,6 +122,7 @@ export class ElectionTimer {
     if (!isRepeated) this.#voteCount += 1;
     this.#votedMs = this.#state.nowMs;
     this.#campaignMs = Infinity;
+    this.#silentMs = Infinity;
     if (!this.#state.rules.timerWaitsForDisk()) this.recordSync();
   }
 
@@ -125,21 +140,46 @@ export class ElectionTimer {
     this.#leaseEndMs = -Infinity;
   }
 
-  /** Shortens the wait if `id` is the leader. Voters take turns, since two at once would split the vote. */
+  /** Shortens the wait if `id` is the leader. */
   recordRefusal(id: ServerId): void {
-    const { leader, nowMs, membership, options, rules } = this.#state;
-    // Without a pre-vote, a false refusal would depose the leader.
-    if (leader?.id !== id || this.#leaseMs === undefined || !options.preVote) return;
-    const slotMs = this.#slotMs;
-    const rank = membership.voters.filter((voter) => voter !== id && voter < this.#state.id).length;
-    this.#releaseMs = Math.max(nowMs, this.#leaseEndMs);
-    const turnMs = this.#releaseMs + 3 * rank * slotMs + this.#state.jitteredMs(slotMs);
-    this.#campaignMs = Math.min(this.#campaignMs, turnMs);
-    this.#roundMs = firstRetrySlots * slotMs;
+    const { leader, options, rules } = this.#state;
+    if (leader?.id !== id || !this.#mayShorten) return;
+    const turnMs = this.#shorten();
 
     // A short lease only adds early rounds. Their backoff must not delay the election once a missing voter is back.
     const savedMs = rules.leaseWaitMs(options.leaderLeaseTimeoutMs) - rules.leaseWaitMs(readLeaseMs(options));
     this.#startOverMs = savedMs > 0 ? turnMs + savedMs : Infinity;
+  }
+
+  #recordSilence(): void {
+    const { id, log, membership, electsEarly, options, nowMs, lastContactMs = nowMs } = this.#state;
+    const normalMs = lastContactMs + options.heartbeatTimeoutMs;
+    this.#silentMs = Infinity;
+    // On a disk that still stores the leader's last entries, an election would take longer than most pauses.
+    if (!this.#mayShorten || nowMs >= normalMs || log.isWriting) return;
+    if (!membership.isVoter(id) || !electsEarly(membership.voters)) return;
+
+    this.#shorten();
+    // A voter without this timeout denies the early rounds. Their backoff must not outlast its normal timeout.
+    this.#startOverMs = normalMs;
+  }
+
+  /** Without a pre-vote, a false suspicion would depose the leader. */
+  get #mayShorten(): boolean {
+    return this.#leaseMs !== undefined && this.#state.options.preVote;
+  }
+
+  /** Returns the time of this server's turn. Voters take turns, since two at once would split the vote. */
+  #shorten(): number {
+    const { id, leader, nowMs, membership } = this.#state;
+    const slotMs = this.#slotMs;
+    const rank = membership.voters.filter((voter) => voter !== leader?.id && voter < id).length;
+    this.#silentMs = Infinity;
+    this.#releaseMs = Math.max(nowMs, this.#leaseEndMs);
+    const turnMs = this.#releaseMs + 3 * rank * slotMs + this.#state.jitteredMs(slotMs);
+    this.#campaignMs = Math.min(this.#campaignMs, turnMs);
+    this.#roundMs = firstRetrySlots * slotMs;
+    return turnMs;
   }
 
   restart(timeoutMs: number): void {
@@ -163,6 +203,7 @@ export class ElectionTimer {
   /** Forgets an overdue leader, and reports whether to campaign. Unread heartbeats trigger neither. */
   fire(): boolean {
     const { lastHeardMs } = this.#state;
+    if (lastHeardMs >= this.#silentMs) this.#recordSilence();
     if (lastHeardMs < this.wakeAtMs) return false;
     this.#state.forgetLeader();
     this.#releaseMs = Infinity;

@@ -116,6 +116,7 @@ export interface TestStart {
   /** Default: JSON. */
   readonly codec?: ConfigurationCodec;
   readonly commandProblem?: (entry: Entry) => string | undefined;
+  readonly electsEarly?: () => boolean;
   readonly seed?: number;
 }
 
@@ -157,6 +158,7 @@ export class TestServer {
       hardState: this.hardState,
       snapshot: start.snapshot,
       wasMember: start.wasMember,
+      electsEarly: start.electsEarly,
       newClusterId: start.newClusterId,
       nowMs: monotonicMs(0),
     });
