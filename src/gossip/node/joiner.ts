@@ -1,13 +1,8 @@
-/**
- * Resolves join addresses, tries each one and counts the successes.
- *
- * Source: Join in memberlist and serf, including the error messages.
- */
-import { messageOf } from "../../lib/errors.ts";
+/** Joins a pool through a list of addresses. */
 import type { Log } from "../../lib/log.ts";
-import { hostPort, type Net } from "../../lib/net.ts";
+import type { Net } from "../../lib/net.ts";
 import type { SwimInput } from "../core/swim/effects.ts";
-import { resolveJoinAddress, type JoinTarget } from "./join-address.ts";
+import { joinProblem, resolveJoinAddress, resolveProblem, type JoinTarget } from "./join-address.ts";
 import { Pending } from "./pending.ts";
 
 /** Result of joining through several addresses. */
@@ -26,56 +21,49 @@ export interface JoinerDeps {
 
 export class Joiner {
   readonly #deps: JoinerDeps;
-  /** Each join resolves to an error message, or `undefined` on success. */
-  readonly #pending = new Pending<string | undefined>();
+  /** An attempt ends with the reason of its failure, or with `undefined`. */
+  readonly #attempts = new Pending<string | undefined>();
 
   constructor(deps: JoinerDeps) {
     this.#deps = deps;
   }
 
-  /** Tries every resolved address sequentially. Never rejects. */
+  /** Tries every target of every address, one at a time. Never rejects. */
   async joinAll(texts: readonly string[]): Promise<JoinTally> {
     const { net, log, portDefault } = this.#deps;
     const problems: string[] = [];
+    const report = (level: "warn" | "debug", problem: string): void => {
+      log[level](`memberlist: ${problem}`);
+      problems.push(problem);
+    };
+
     let joinedCount = 0;
     for (const text of texts) {
-      let targets: readonly JoinTarget[];
-      try {
-        targets = await resolveJoinAddress(net, text, portDefault);
-      } catch (error) {
-        problems.push(`Failed to resolve ${text}: ${messageOf(error)}`);
-        log.warn(`memberlist: Failed to resolve ${text}: ${messageOf(error)}`);
-        continue;
-      }
-
+      const targets = await resolveJoinAddress(net, text, portDefault).catch((error: unknown) => {
+        report("warn", resolveProblem(text, error));
+        return [];
+      });
       for (const target of targets) {
-        const problem = await this.joinOne(target);
-        if (problem === undefined) joinedCount += 1;
-        else {
-          const sentence = `Failed to join ${hostPort(target.to)}: ${problem}`;
-          problems.push(sentence);
-          log.debug(`memberlist: ${sentence}`);
-        }
+        const reason = await this.#attempt(target);
+        if (reason === undefined) joinedCount += 1;
+        else report("debug", joinProblem(target, reason));
       }
     }
-
     return { joinedCount, problems };
   }
 
-  /** Resolves to an error message, or `undefined` on success. Never rejects. */
-  joinOne({ to, node }: JoinTarget): Promise<string | undefined> {
-    return this.#pending.open((joinId) =>
-      this.#deps.input({ kind: "join", joinId, to, ...(node === undefined ? {} : { node }) }),
-    );
-  }
-
-  /** Completes a join with SWIM's outcome. */
+  /** Ends an attempt. Ignores an unknown ID. */
   joined(joinId: number, problem: string | undefined): void {
-    this.#pending.settle(joinId, problem);
+    this.#attempts.settle(joinId, problem);
   }
 
-  /** Fails all pending and future joins. */
+  /** Fails the attempts in flight, and all later ones. */
   close(problem: string): void {
-    this.#pending.close(problem);
+    this.#attempts.close(problem);
+  }
+
+  #attempt({ to, node }: JoinTarget): Promise<string | undefined> {
+    const named = node === undefined ? {} : { node };
+    return this.#attempts.open((joinId) => this.#deps.input({ kind: "join", joinId, to, ...named }));
   }
 }

@@ -3,13 +3,12 @@
  *
  * A join cannot be cancelled: a slow peer that reads the request later adds the sender to its pool.
  */
-import { messageOf } from "../../lib/errors.ts";
 import { hostPort, type Net } from "../../lib/net.ts";
 import type { Member } from "../../ports/members.ts";
 import type { PushPullMessage } from "../../wire/gossip/messages.ts";
 import { serfCodec } from "../../wire/gossip/serf-codec.ts";
 import { toMember } from "../core/serf/member.ts";
-import { resolveJoinAddress, type JoinTarget } from "./join-address.ts";
+import { joinProblem, resolveJoinAddress, resolveProblem, type JoinTarget } from "./join-address.ts";
 import type { StreamClient } from "./stream-client.ts";
 
 export type PoolPreview =
@@ -37,19 +36,18 @@ export async function previewPool(
   report: (preview: PoolPreview) => void,
 ): Promise<void> {
   const targets = await resolveJoinAddress(deps.net, text, deps.portDefault).catch((error: unknown) => {
-    report({ problem: `Failed to resolve ${text}: ${messageOf(error)}` });
+    report({ problem: resolveProblem(text, error) });
     return [];
   });
   await Promise.all(targets.map(async (target) => report(await previewOne(deps, target))));
 }
 
 async function previewOne({ client, timeoutMs }: PreviewDeps, target: JoinTarget): Promise<PoolPreview> {
-  const address = hostPort(target.to);
-  const failed = (reason: string): PoolPreview => ({ problem: `Failed to join ${address}: ${reason}` });
+  const failed = (reason: string): PoolPreview => ({ problem: joinProblem(target, reason) });
   const response = await client.call({ ...target, message: previewRequest, timeoutMs });
   if (response.kind !== "answered") return failed(response.text);
   const { message } = response;
-  if (message.kind === "pushPull") return { address, alive: aliveMembers(message) };
+  if (message.kind === "pushPull") return { address: hostPort(target.to), alive: aliveMembers(message) };
   return failed(
     message.kind === "error" ? `remote error: ${message.text}` : `received invalid msgType (${message.kind})`,
   );

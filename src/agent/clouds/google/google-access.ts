@@ -1,161 +1,132 @@
 /**
- * Access tokens for Google's APIs, by Application Default Credentials: a credentials file, else the metadata server.
+ * Access tokens for Google's APIs, by Application Default Credentials. A credentials file describes one OAuth grant,
+ * and then any number of impersonations, each of which trades the previous token for another.
  *
- * Sources: Google Cloud's documentation: "How Application Default Credentials works", "Using OAuth 2.0 for Server to
- * Server Applications", "About VM metadata"; AIP-4117; the package golang.org/x/oauth2/google.
+ * Sources: Google's "How Application Default Credentials works", AIP-4112, AIP-4113, AIP-4117, RFC 7523, RFC 8693.
  */
 import { quoteGo } from "../../../lib/go/quote.ts";
 import { at, listAt, textAt, tryParseJson } from "../../../lib/text/json-path.ts";
-import { subjectToken } from "./google-subject-token.ts";
 import {
-  requestJson,
-  requestText,
   basicAuthHeader,
   DiscoveryError,
   metadataHost,
   readOptionalFile,
+  requestJson,
+  requestText,
   withCallOptions,
   type CloudHost,
 } from "../host.ts";
-import { requestToken, signedToken, parseAccessToken } from "../oauth.ts";
+import { parseAccessToken, requestToken, signedToken } from "../oauth.ts";
+import { subjectToken } from "./google-subject-token.ts";
 
 const computeScope = "https://www.googleapis.com/auth/compute.readonly";
-/** Required of a token that impersonates a service account. */
-const platformScope = "https://www.googleapis.com/auth/cloud-platform";
-const tokenUrl = "https://oauth2.googleapis.com/token";
-const stsUrl = "https://sts.googleapis.com/v1/token";
-const tokenSeconds = 3_600;
+const impersonationScope = "https://www.googleapis.com/auth/cloud-platform";
+const impersonationUrl = "service_account_impersonation_url";
+const lifetimeSeconds = 3_600;
 
-/** `named` is the path of a credentials file, or "". Rejects with a `ProconsulError`. */
-export async function googleToken(named: string, host: CloudHost, scope = computeScope): Promise<string> {
-  const given = named || host.environment("GOOGLE_APPLICATION_CREDENTIALS");
-  const path = given || gcloudFile(host);
-  const text = await (given === "" ? readOptionalFile(host, path) : host.readFile(path));
-  if (text !== undefined) return tokenFor({ path, file: tryParseJson(text), scope }, host);
-  return parseAccessToken(
-    tryParseJson(await readGoogleMetadata(host, "instance/service-accounts/default/token")),
-  );
-}
-
-/** Returns the file that `gcloud auth application-default login` writes. */
-function gcloudFile({ environment }: CloudHost): string {
-  const folder =
-    environment("CLOUDSDK_CONFIG") || `${environment("APPDATA") || `${environment("HOME")}/.config`}/gcloud`;
-  return `${folder}/application_default_credentials.json`;
-}
-
-interface TokenRequest {
-  /** Used in error messages. */
+/** One request for a token. */
+interface Step {
+  readonly host: CloudHost;
   readonly path: string;
-  /** Parsed credentials. */
-  readonly file: unknown;
+  readonly credentials: unknown;
   readonly scope: string;
 }
 
-async function tokenFor(request: TokenRequest, host: CloudHost): Promise<string> {
-  const { path, file } = request;
-  const type = textAt(file, "type");
-  const isImpersonating = textAt(file, "service_account_impersonation_url") !== "";
-  const refresh_token = textAt(file, "refresh_token");
+/** Returns a new access token. `named` is the path of a credentials file, or "". Rejects with a `ProconsulError`. */
+export async function googleToken(named: string, host: CloudHost, scope = computeScope): Promise<string> {
+  const chosen = named || host.environment("GOOGLE_APPLICATION_CREDENTIALS");
+  const path = chosen || `${gcloudFolder(host)}/application_default_credentials.json`;
+  const text = await (chosen ? host.readFile(path) : readOptionalFile(host, path));
+  if (text === undefined) {
+    const reply = await readGoogleMetadata(host, "instance/service-accounts/default/token");
+    return parseAccessToken(tryParseJson(reply));
+  }
 
-  switch (type) {
-    case "service_account":
-      return serviceAccountToken(request, host);
-
-    case "authorized_user":
-      return requestToken(host, textAt(file, "token_uri") || tokenUrl, {
-        grant_type: "refresh_token",
-        client_id: textAt(file, "client_id"),
-        client_secret: textAt(file, "client_secret"),
-        refresh_token,
-      });
-
-    case "external_account_authorized_user":
-      return requestToken(asClient(file, host), textAt(file, "token_url"), {
-        grant_type: "refresh_token",
-        refresh_token,
-      });
-
-    case "external_account":
-      if (!isImpersonating) return federatedToken(request, host);
-      return impersonate(request, await federatedToken({ ...request, scope: platformScope }, host), host);
-
-    case "impersonated_service_account": {
-      const source = at(file, "source_credentials");
-      if (!isImpersonating || source === undefined) {
-        throw new DiscoveryError(
-          `${path}: source_credentials or service_account_impersonation_url is missing`,
-        );
-      }
-      return impersonate(request, await tokenFor({ path, file: source, scope: platformScope }, host), host);
+  // The outermost credentials make the last request, which alone has the caller's scope.
+  const trades: Step[] = [];
+  let step: Step = { host, path, credentials: tryParseJson(text), scope };
+  while (textAt(step.credentials, "type") === "impersonated_service_account") {
+    const source = at(step.credentials, "source_credentials");
+    if (source === undefined || textAt(step.credentials, impersonationUrl) === "") {
+      throw new DiscoveryError(`${path}: source_credentials or ${impersonationUrl} is missing`);
     }
+    trades.unshift(step);
+    step = { ...step, credentials: source, scope: impersonationScope };
+  }
+  if (textAt(step.credentials, "type") === "external_account" && textAt(step.credentials, impersonationUrl)) {
+    trades.unshift(step);
+    step = { ...step, scope: impersonationScope };
+  }
 
+  let token = await requestGrant(step);
+  for (const trade of trades) token = await impersonate(trade, token);
+  return token;
+}
+
+function gcloudFolder(host: CloudHost): string {
+  const parent = host.environment("APPDATA") || `${host.environment("HOME") ?? ""}/.config`;
+  return host.environment("CLOUDSDK_CONFIG") || `${parent}/gcloud`;
+}
+
+async function requestGrant({ host, path, credentials, scope }: Step): Promise<string> {
+  const field = (name: string): string => textAt(credentials, name);
+  const [client_id, client_secret] = [field("client_id"), field("client_secret")];
+  const headers = client_id && client_secret ? basicAuthHeader(client_id, client_secret) : {};
+  const asClient = withCallOptions(host, { headers });
+  const oauthUrl = field("token_uri") || "https://oauth2.googleapis.com/token";
+  const refresh_token = field("refresh_token");
+
+  switch (field("type")) {
+    case "authorized_user":
+      return requestToken(host, oauthUrl, {
+        grant_type: "refresh_token",
+        client_id,
+        client_secret,
+        refresh_token,
+      });
+    case "external_account_authorized_user":
+      return requestToken(asClient, field("token_url"), { grant_type: "refresh_token", refresh_token });
+    case "external_account": {
+      const userProject = field("workforce_pool_user_project");
+      return requestToken(asClient, field("token_url") || "https://sts.googleapis.com/v1/token", {
+        grant_type: "urn:ietf:params:oauth:grant-type:token-exchange",
+        audience: field("audience"),
+        scope,
+        requested_token_type: "urn:ietf:params:oauth:token-type:access_token",
+        subject_token: await subjectToken(path, credentials, host),
+        subject_token_type: field("subject_token_type"),
+        ...(userProject && !client_id ? { options: JSON.stringify({ userProject }) } : {}),
+      });
+    }
+    case "service_account": {
+      const iat = Math.floor(host.wallMs() / 1_000);
+      const claims = { iss: field("client_email"), scope, aud: oauthUrl, iat, exp: iat + lifetimeSeconds };
+      return requestToken(host, oauthUrl, {
+        grant_type: "urn:ietf:params:oauth:grant-type:jwt-bearer",
+        assertion: await signedToken(field("private_key"), { kid: field("private_key_id") }, claims),
+      });
+    }
     default:
-      throw new DiscoveryError(`${path}: credentials of the type ${quoteGo(type)} are not supported`);
+      throw new DiscoveryError(
+        `${path}: credentials of the type ${quoteGo(field("type"))} are not supported`,
+      );
   }
 }
 
-async function serviceAccountToken({ file, scope }: TokenRequest, host: CloudHost): Promise<string> {
-  const url = textAt(file, "token_uri") || tokenUrl;
-  const issuedAt = Math.floor(host.wallMs() / 1_000);
-  const claims = {
-    iss: textAt(file, "client_email"),
-    scope,
-    aud: url,
-    iat: issuedAt,
-    exp: issuedAt + tokenSeconds,
-  };
-  return requestToken(host, url, {
-    grant_type: "urn:ietf:params:oauth:grant-type:jwt-bearer",
-    assertion: await signedToken(
-      textAt(file, "private_key"),
-      { kid: textAt(file, "private_key_id") },
-      claims,
-    ),
-  });
-}
-
-/** Exchanges the token of another identity provider at Google's STS (RFC 8693). */
-async function federatedToken({ path, file, scope }: TokenRequest, host: CloudHost): Promise<string> {
-  const userProject = textAt(file, "workforce_pool_user_project");
-  return requestToken(asClient(file, host), textAt(file, "token_url") || stsUrl, {
-    grant_type: "urn:ietf:params:oauth:grant-type:token-exchange",
-    audience: textAt(file, "audience"),
-    scope,
-    requested_token_type: "urn:ietf:params:oauth:token-type:access_token",
-    subject_token_type: textAt(file, "subject_token_type"),
-    subject_token: await subjectToken(path, file, host),
-    ...(userProject === "" || textAt(file, "client_id") !== ""
-      ? {}
-      : { options: JSON.stringify({ userProject }) }),
-  });
-}
-
-/** Adds the OAuth client of the file, if it has one, to each call. */
-function asClient(file: unknown, host: CloudHost): CloudHost {
-  const [id, secret] = [textAt(file, "client_id"), textAt(file, "client_secret")];
-  return id === "" || secret === "" ? host : withCallOptions(host, { headers: basicAuthHeader(id, secret) });
-}
-
-/** Calls `generateAccessToken` of the IAM Credentials API. */
-async function impersonate(
-  { file, scope }: TokenRequest,
-  sourceToken: string,
-  host: CloudHost,
-): Promise<string> {
-  const seconds = Number(at(file, "service_account_impersonation", "token_lifetime_seconds")) || tokenSeconds;
-  const delegates = listAt(file, "delegates");
-  const response = await requestJson(host, {
+async function impersonate({ host, credentials, scope }: Step, token: string): Promise<string> {
+  const seconds = Number(at(credentials, "service_account_impersonation", "token_lifetime_seconds"));
+  const delegates = listAt(credentials, "delegates");
+  const reply = await requestJson(host, {
     method: "POST",
-    url: textAt(file, "service_account_impersonation_url"),
-    headers: { Authorization: `Bearer ${sourceToken}`, "Content-Type": "application/json" },
+    url: textAt(credentials, impersonationUrl),
+    headers: { Authorization: `Bearer ${token}`, "Content-Type": "application/json" },
     body: JSON.stringify({
       scope: [scope],
-      lifetime: `${seconds}s`,
-      ...(delegates.length > 0 ? { delegates } : {}),
+      lifetime: `${seconds || lifetimeSeconds}s`,
+      delegates: delegates.length > 0 ? delegates : undefined,
     }),
   });
-  return parseAccessToken(response, "accessToken");
+  return parseAccessToken(reply, "accessToken");
 }
 
 /** Reads a path of the metadata server. Rejects with a `ProconsulError`. */
