@@ -6,6 +6,7 @@
  * Source: Serf 0.10.1, for the log lines, the counters and the ring's layout, which a push/pull exposes.
  */
 import type { SerfContext } from "./context.ts";
+import { assert } from "../../../lib/assert.ts";
 
 /** The distinct messages of one Lamport time, in order of arrival. */
 interface Slot<Item> {
@@ -29,6 +30,7 @@ export class DedupWindow<Body extends { readonly LTime: number; readonly Name: s
   #floor = 0;
 
   constructor(context: SerfContext, rules: DedupRules<Body, Item>) {
+    assert(context.options.bufferSlots > 0, "the window has a slot");
     this.#context = context;
     this.#rules = rules;
     this.#slots = Array.from({ length: context.options.bufferSlots }, () => null);

@@ -218,6 +218,7 @@ export class Serf implements SwimDelegate {
   /** Follows SWIM's join, which reached `joined` peers. */
   endJoin(ignoreOld: boolean, joined: number): void {
     if (ignoreOld) this.#joinsIgnoringOld -= 1;
+    assert(this.#joinsIgnoringOld >= 0, "a join ends once, after it has begun");
     if (joined > 0) this.#intents.announceJoin();
   }
 

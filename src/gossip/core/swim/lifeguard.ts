@@ -7,9 +7,11 @@
 import type { MonotonicMs } from "../../../lib/clock.ts";
 import { suspicionMinMs } from "../scaling.ts";
 import type { SwimOptions } from "./options.ts";
+import { assert } from "../../../lib/assert.ts";
 
 /** Limits a health score to its range. 0 is best. */
 export function clampHealthScore(score: number, options: SwimOptions): number {
+  assert(options.awarenessMultiplierMax >= 1, "the range of health scores includes 0");
   return Math.max(0, Math.min(score, options.awarenessMultiplierMax - 1));
 }
 
@@ -35,6 +37,7 @@ export function suspicionBounds(options: SwimOptions, nodeCount: number): Suspic
 /** Returns the time from the start of a suspicion to its deadline. Computes in seconds, which decides the rounding. */
 export function suspicionTimeoutMs(bounds: SuspicionBounds, confirmations: number): number {
   const { confirmationsMax, minMs, maxMs } = bounds;
+  assert(minMs <= maxMs, "a confirmation never extends a suspicion");
   if (confirmationsMax === 0) return minMs;
   const progress = Math.log(confirmations + 1) / Math.log(confirmationsMax + 1);
   const seconds = maxMs / 1000 - progress * (maxMs / 1000 - minMs / 1000);

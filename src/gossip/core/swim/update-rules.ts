@@ -1,6 +1,14 @@
 /**
  * Pure rules that compare a membership update with the record of its node. An accusation is a suspect or dead message.
  *
+ *       ┌──────────────── dead ────────────────┐
+ *       │                                      ▼
+ *     alive ── suspect ──▶ suspect ── dead ──▶ dead, or left if the node itself sent the message
+ *       ▲                     │                │
+ *       └─────── alive ───────┴────────────────┘
+ *
+ * Arrows are messages. A suspicion that times out counts as a dead message from this node.
+ *
  * Source: SWIM (2002) section 4.2, for the order of updates. Unlike there, a dead node can return, and a stale dead
  * message is ignored. That, and the takeover of a departed node's name, are memberlist 0.5.0's behaviour.
  */

@@ -106,9 +106,10 @@ export class MembershipUpdater {
 
   /** Declares the suspects dead whose deadline has come. */
   fire(): void {
-    const { name, nowMs, outbox } = this.#state;
+    const { name, nowMs, outbox, table } = this.#state;
     for (let due = this.#timers.takeDue(nowMs); due !== undefined; due = this.#timers.takeDue(nowMs)) {
       const { node, incarnation } = due;
+      assert(table.get(node) === due, "a suspicion times out only while it is the node's record");
       const { confirmations, bounds } = due.suspicion;
       if (confirmations < bounds.confirmationsMax) outbox.count("degraded.timeout");
       outbox.log(
@@ -170,6 +171,7 @@ export class MembershipUpdater {
   }
 
   #raiseIncarnation(above: number): number {
+    assert(!this.#isLeaving, "a node that has left never claims to be alive");
     this.#incarnation = Math.min(Math.max(this.#incarnation, above) + 1, incarnationMax);
     return this.#incarnation;
   }
