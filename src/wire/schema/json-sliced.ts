@@ -1,4 +1,14 @@
-/** Renders a value with long or large lists or maps as JSON in time slices, although codecs cannot pause. */
+/**
+ * Renders a value with long or large lists or maps as JSON in time slices, although codecs cannot pause.
+ *
+ * A codec runs once, but skips the members of such collections. The text that it does write is the frame. Each run of
+ * skipped members is omitted: the writer records its offset in the frame, and a generator that renders it later.
+ *
+ *     frame      {"Nodes":[],"Index":7}
+ *     omitted              ▲ at 10: {"Node":"a"},{"Node":"b"},…
+ *
+ * The generator renders a few members at a time, each batch as a frame of its own, so collections may nest.
+ */
 import {
   stepsPerYield,
   type MaybeSliced,
@@ -42,6 +52,7 @@ export function jsonParts<T>(codec: Codec<T>, value: T): string | SlicedItems<Ui
   );
 }
 
+/** Passes the frame to `finish` as a view of a reused buffer, which it must copy to keep. */
 function renderFrame<T>(
   write: (writer: JsonWriter) => void,
   finish: (frame: Uint8Array, omitted: Omitted) => T,
@@ -55,6 +66,7 @@ function renderFrame<T>(
   return JsonWriter.render(writeFrame, undefined, (frame) => finish(frame, omitted));
 }
 
+/** Yields the frame in pieces, with the omitted members at their offsets. */
 function* fill(frame: Uint8Array, omitted: Omitted): SlicedItems<Uint8Array> {
   let from = 0;
   for (const { at, json } of omitted) {
