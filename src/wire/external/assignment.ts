@@ -12,6 +12,7 @@ import { hasMeta, isLeaseCheck, leaseCheckId, pingCheckId, probedNodeMeta } from
 import type { Monitors } from "./monitors.ts";
 import { addressFilter } from "./networks.ts";
 import { probeOf, type NetworkProbe } from "./probe.ts";
+import { keyPart } from "../../lib/text/key-part.ts";
 
 /** A probe from a check's definition, or the ping of a node's address. */
 export type ExternalProbe = NetworkProbe | { readonly kind: "ping"; readonly target: string };
@@ -39,7 +40,7 @@ export interface ExternalCatalog {
 
 /** Identifies a check across nodes. */
 export function checkKey({ Node: node, CheckID }: Pick<HealthCheck, "Node" | "CheckID">): string {
-  return `${lowerName(node)}\u0000${CheckID}`;
+  return `${keyPart(lowerName(node))}\0${CheckID}`;
 }
 
 /**

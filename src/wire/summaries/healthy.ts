@@ -11,6 +11,7 @@ import {
   type SlicedWork,
 } from "../../lib/async/sliced-work.ts";
 import { sortSliced } from "../../lib/collections/sort-sliced.ts";
+import { keyPart } from "../../lib/text/key-part.ts";
 
 type Instances = readonly CheckServiceNode[];
 
@@ -58,12 +59,14 @@ export function isActive(floor: HealthFloor | null): floor is HealthFloor {
 
 function* findKept({ Kept }: HealthFloor): SlicedWork<(instance: CheckServiceNode) => boolean> {
   const keptByFloor = new Set<string>();
-  yield* forEachSliced(Kept ?? [], ({ Node, ServiceID }) => keptByFloor.add(`${Node}\u0000${ServiceID}`));
+  yield* forEachSliced(Kept ?? [], ({ Node, ServiceID }) =>
+    keptByFloor.add(`${keyPart(Node)}\0${ServiceID}`),
+  );
   return (instance) => keptByFloor.has(instanceId(instance));
 }
 
 export function instanceId({ Node, Service }: CheckServiceNode): string {
-  return `${Node?.Node ?? ""}\u0000${Service?.ID ?? ""}`;
+  return `${keyPart(Node?.Node ?? "")}\0${Service?.ID ?? ""}`;
 }
 
 export interface FloorRule {

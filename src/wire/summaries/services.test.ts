@@ -2,7 +2,7 @@ import { expect, test } from "bun:test";
 import { NodeService } from "../definitions/service.ts";
 import type { JsonObject } from "../schema/codec.ts";
 import { fromJsonValue } from "../schema/struct.ts";
-import { CheckServiceNode, Node } from "../structs/catalog.ts";
+import { CheckServiceNode, HealthCheck, Node } from "../structs/catalog.ts";
 import { serviceState } from "./services.ts";
 import { completeWork } from "../../lib/async/sliced-work.ts";
 import { serviceStates } from "./testing/service-states.ts";
@@ -50,4 +50,27 @@ test("a summary has the distinct upstreams of its proxies, in the list and in th
 test("a slash in a name does not change its place in the list", () => {
   const instances = ["web", "z/a", "b", "a/b"].map((Service) => instanceOf({ Service }));
   expect(serviceStates(instances).map(({ Name }) => Name)).toEqual(["a/b", "b", "web", "z/a"]);
+});
+
+test("a NUL in a name does not make the rest a peer", () => {
+  const imported = { ...instanceOf({ Service: "web" }), Node: Node.make({ Node: "n1", PeerName: "x" }) };
+  expect(serviceStates([instanceOf({ Service: "web\0x" }), imported])).toMatchObject([
+    { Name: "web", PeerName: "x", InstanceCount: 1 },
+    { Name: "web\0x", PeerName: "", InstanceCount: 1 },
+  ]);
+});
+
+test("a NUL in a name merges neither upstreams nor the checks of nodes", () => {
+  const Upstreams = [
+    { DestinationName: "a\0b", DestinationPeer: "c" },
+    { DestinationName: "a", DestinationPeer: "b\0c" },
+  ];
+  const proxy = instanceOf({ Kind: "connect-proxy", Proxy: { DestinationServiceName: "web", Upstreams } });
+  const on = (node: string, CheckID: string): CheckServiceNode => ({
+    ...proxy,
+    Node: Node.make({ Node: node }),
+    Checks: [HealthCheck.make({ CheckID, Status: "passing" })],
+  });
+  const summary = completeWork(serviceState("web", [on("a\0b", "c"), on("a", "b\0c")]));
+  expect([summary.Upstreams?.length, summary.ChecksPassing]).toEqual([2, 2]);
 });

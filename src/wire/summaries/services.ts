@@ -2,6 +2,7 @@
 import { namespaceText } from "../../domain/namespaces.ts";
 import {
   type LocalName,
+  type QualifiedName,
   byQualifiedName,
   joinName,
   localName,
@@ -15,14 +16,24 @@ import type { GatewayService } from "../structs/operator-state.ts";
 import { portsMax, ServiceState, type UpstreamSummary } from "../structs/service-summary.ts";
 import { countChecks, worstStatus } from "./checks.ts";
 import { sortSliced } from "../../lib/collections/sort-sliced.ts";
+import { keyPart } from "../../lib/text/key-part.ts";
+import { must } from "../../lib/assert.ts";
 
 /** Meta key under which catalog sync tools identify themselves. */
 const sourceKey = "external-source";
 
 const stepInstances = 32;
 
-/** Separates service name and peer name in map keys. */
-const separator = "\u0000";
+/** The instances of one service and of its proxies. */
+interface ServiceGroup {
+  readonly name: QualifiedName;
+  readonly peer: string;
+  readonly instances: CheckServiceNode[];
+}
+
+function groupKey(name: QualifiedName, peer = ""): string {
+  return peer === "" ? keyPart(name) : `${keyPart(name)}\0${peer}`;
+}
 
 /** Accumulates the summary of one service. A node check shared by several instances counts once. */
 class ServiceAccumulator {
@@ -80,7 +91,7 @@ class ServiceAccumulator {
       const Datacenter = upstream.Datacenter === instance.Node?.Datacenter ? "" : upstream.Datacenter;
       const Namespace = upstream.DestinationNamespace.toLowerCase();
       const isElsewhere = Namespace !== "" && Namespace !== namespaceText(instance.Service?.Namespace);
-      this.upstreams.set([Name, Peer, Datacenter, isElsewhere ? Namespace : ""].join(separator), {
+      this.upstreams.set([Name, Peer, Datacenter, isElsewhere ? Namespace : ""].map(keyPart).join("\0"), {
         Name,
         Peer,
         Datacenter,
@@ -91,17 +102,15 @@ class ServiceAccumulator {
 
   #takeChecks({ Node: node, Checks: checks }: CheckServiceNode): void {
     for (const check of checks ?? []) {
-      if (check.ServiceID === "") this.nodeChecks.set(`${node?.Node ?? ""}\u0000${check.CheckID}`, check);
-      else this.instanceChecks.add(check);
+      if (check.ServiceID !== "") this.instanceChecks.add(check);
+      else this.nodeChecks.set(`${keyPart(node?.Node ?? "")}\0${check.CheckID}`, check);
     }
   }
 
-  /** `serviceKey` is the qualified name, followed by the peer name if imported. */
-  *summary(serviceKey: string): SlicedWork<ServiceState> {
-    const [Name, PeerName = ""] = serviceKey.split(separator);
+  *summary(name: QualifiedName, PeerName = ""): SlicedWork<ServiceState> {
     return ServiceState.make({
       Kind: this.kind,
-      ...splitQualified(Name ?? ""),
+      ...splitQualified(name),
       PeerName,
       Datacenter: this.datacenter,
       Tags: yield* sortedOrNull(this.tags),
@@ -147,9 +156,9 @@ export function* summarizeServices(
   links: readonly GatewayService[],
   known: KnownSummaries = new WeakMap(),
 ): SlicedWork<readonly ServiceState[]> {
-  const services = new Map<string, CheckServiceNode[]>();
-  const of = (name: string, peer: string): CheckServiceNode[] =>
-    getOrCreate(services, peer === "" ? name : name + separator + peer, () => []);
+  const services = new Map<string, ServiceGroup>();
+  const of = (name: QualifiedName, peer: string): CheckServiceNode[] =>
+    getOrCreate(services, groupKey(name, peer), () => ({ name, peer, instances: [] })).instances;
   let count = 0;
   for (const instance of instances) {
     if ((count += 1) % stepInstances === 0) yield;
@@ -163,13 +172,13 @@ export function* summarizeServices(
     }
   }
 
-  const liveLinks = links.filter(({ Gateway }) => services.has(joinName(Gateway)));
-  const linked = new Set(liveLinks.map(({ Service }) => joinName(Service)));
+  const liveLinks = links.filter(({ Gateway }) => services.has(groupKey(joinName(Gateway))));
+  const linked = new Set(liveLinks.map(({ Service }) => groupKey(joinName(Service))));
   const linkCounts = countByGateway(liveLinks);
 
   const states: ServiceState[] = [];
   for (const serviceKey of yield* sortSliced([...services.keys()], byQualifiedName)) {
-    const group = services.get(serviceKey) ?? [];
+    const { name, peer, instances: group } = must(services.get(serviceKey), "a listed key has a group");
     const first = group[0]?.Service ?? group;
     const inputs: unknown[] = [serviceKey, linkCounts.get(serviceKey), linked.has(serviceKey)];
     yield* forEachSliced(group, ({ Node, Service, Checks }) => inputs.push(Node, Service, ...(Checks ?? [])));
@@ -180,14 +189,10 @@ export function* summarizeServices(
       continue;
     }
 
-    const peer = group[0]?.Node?.PeerName ?? "";
-    const gathered = yield* accumulate(
-      localName(peer === "" ? serviceKey : serviceKey.slice(0, -peer.length - 1)),
-      group,
-    );
+    const gathered = yield* accumulate(localName(name), group);
     gathered.linkedCount = linkCounts.get(serviceKey) ?? 0;
     gathered.hasGateway = linked.has(serviceKey);
-    const state = yield* gathered.summary(serviceKey);
+    const state = yield* gathered.summary(name, peer);
     known.set(first, { inputs, state });
     states.push(state);
   }
@@ -198,7 +203,8 @@ export function* summarizeServices(
 function countByGateway(links: readonly GatewayService[]): ReadonlyMap<string, number> {
   const linkCounts = new Map<string, number>();
   for (const { Gateway } of links) {
-    linkCounts.set(joinName(Gateway), (linkCounts.get(joinName(Gateway)) ?? 0) + 1);
+    const key = groupKey(joinName(Gateway));
+    linkCounts.set(key, (linkCounts.get(key) ?? 0) + 1);
   }
   return linkCounts;
 }
