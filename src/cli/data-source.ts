@@ -47,7 +47,7 @@ export async function loadToken(host: CliHost, argument: string, prefix: string)
 }
 
 /**
- * Decodes `content` as text, detecting its encoding. Not for KV values, which are bytes. Errors include the position.
+ * Decodes `content` as a text file. Not for KV values, which are bytes. Errors include the position.
  */
 export function textOfSource(argument: string, content: Uint8Array, prefix: string): string {
   try {

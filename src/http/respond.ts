@@ -2,7 +2,7 @@
 import type { SlicedWork, SlicedItems } from "../lib/async/sliced-work.ts";
 import { joinBytes } from "../lib/bytes/join-bytes.ts";
 import { DecodeError } from "../lib/errors.ts";
-import { decodeTextFile } from "../lib/text/text-file.ts";
+import { decodeText } from "../lib/text/text-file.ts";
 import { isJsonArray, type Codec, type JsonValue } from "../wire/schema/codec.ts";
 import { indentSliced, indentParts } from "../wire/schema/indent-sliced.ts";
 import { jsonText, JsonWriter, writePretty } from "../wire/schema/json-writer.ts";
@@ -98,7 +98,7 @@ function writeRaw(writer: JsonWriter, json: string): void {
 
 /** Parses a JSON body. Integers beyond 53 bits stay exact. Throws `DecodeError` with Go's messages. */
 export function parseJson(bytes: Uint8Array): JsonValue {
-  const value = parseFirstJson(decodeTextFile(bytes));
+  const value = parseFirstJson(decodeText(bytes));
   if (bytes.length > objectsFree) {
     limitObjects(value, objectsFree + Math.floor(bytes.length / bytesPerObject));
   }

@@ -57,7 +57,7 @@ point to the web UI under \`/ui\`.
 
 ## Input files
 
-- Text can be UTF-8 or UTF-16. \`kv put\` stores its value byte for byte.
+- Text can be UTF-8, or UTF-16 with a byte-order mark. \`kv put\` stores its value byte for byte.
 - A syntax error reports the file, line, column and character.
 - A duplicate key with different values is rejected. Service definition files follow the rules for
   [configuration files](configuration.md#files).

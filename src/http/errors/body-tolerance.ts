@@ -4,7 +4,7 @@ import { isPort } from "../../wire/definitions/port-rules.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { replaceInvalidUtf8 } from "../../lib/go/utf8.ts";
 import { once } from "../../lib/once.ts";
-import { decodeTextFile } from "../../lib/text/text-file.ts";
+import { decodeText } from "../../lib/text/text-file.ts";
 import { isOpaqueContent, isUnionContent, type Operation } from "../../wire/api/operation.ts";
 import type { Codec, Form } from "../../wire/schema/codec.ts";
 import { lenientDurationNs } from "../../wire/schema/scalars.ts";
@@ -67,7 +67,7 @@ function durationNames(codecs: readonly Codec<unknown>[]): ReadonlySet<string> {
 /** Leaves UTF-16 and a literal U+FFFD alone. */
 function asValidText(request: RoutedRequest, received: Uint8Array): Uint8Array {
   try {
-    decodeTextFile(received);
+    decodeText(received);
     return received;
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;

@@ -4,7 +4,7 @@ import { batchBodyBytesMax, batchesAtOnceMax, batchSizeProblem } from "../../dom
 import { Semaphore } from "../../lib/async/semaphore.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { DecodeError } from "../../lib/errors.ts";
-import { decodeTextFile } from "../../lib/text/text-file.ts";
+import { decodeText } from "../../lib/text/text-file.ts";
 import { kvBatchApi } from "../../wire/api/keys.ts";
 import { batchRefusals, kvsApplyBatch } from "../../wire/txn/methods.ts";
 import { parseJsonText } from "../../wire/schema/parse-json.ts";
@@ -131,7 +131,7 @@ function parseLine(line: Uint8Array, number: number, context: HttpContext): KVBa
   if (line.every((byte) => byte <= ascii.space)) return undefined;
   try {
     // `parseJson` would ignore a second operation in the line.
-    const json = parseJsonText(decodeTextFile(line));
+    const json = parseJsonText(decodeText(line));
     assertKnownFields(json, { names: KVBatchOp.fieldNames });
     const op = KVBatchOp.fromJson(json, "", "input");
     refuseBlockedKey(context, op.Key);

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { decodeTextFile } from "./text-file.ts";
+import { decodeText, decodeTextFile } from "./text-file.ts";
 
 const text = '{"owner": "André 東京 😀"}\r\n';
 
@@ -13,8 +13,6 @@ test.each([
   { saved: "as UTF-8 with a byte-order mark", bytes: Buffer.from(`\ufeff${text}`) },
   { saved: "as UTF-16 LE with a mark", bytes: utf16(`\ufeff${text}`, "little") },
   { saved: "as UTF-16 BE with a mark", bytes: utf16(`\ufeff${text}`, "big") },
-  { saved: "as UTF-16 LE without a mark", bytes: utf16(text, "little") },
-  { saved: "as UTF-16 BE without a mark", bytes: utf16(text, "big") },
 ])("a file saved $saved decodes to the same text", ({ bytes }) => {
   expect(decodeTextFile(bytes)).toBe(text);
 });
@@ -31,23 +29,35 @@ test.each([
     place: "1:2: illegal UTF-8",
   },
   {
-    what: "Latin-1 behind wide characters and a written U+FFFD",
-    bytes: Buffer.concat([Buffer.from("😀東\ufffd"), Buffer.of(0xfc, 0x72)]),
+    what: "Latin-1 behind wide characters",
+    bytes: Buffer.concat([Buffer.from("😀東京"), Buffer.of(0xfc, 0x72)]),
     place: "1:4: illegal UTF-8",
   },
   { what: "a cut last character", bytes: Buffer.of(0x61, 0xc3), place: "1:2: illegal UTF-8" },
   {
     what: "half a surrogate pair",
-    bytes: utf16("\ufeffa\n\ufffd\ud83d!", "little"),
+    bytes: utf16("\ufeffa\nb\ud83d!", "little"),
     place: "2:2: illegal UTF-16",
   },
   {
     what: "an odd last byte",
-    bytes: Buffer.concat([utf16("ab", "big"), Buffer.of(0)]),
+    bytes: Buffer.concat([utf16("\ufeffab", "big"), Buffer.of(0)]),
     place: "1:3: illegal UTF-16",
   },
 ])("$what is rejected with its position", ({ bytes, place: location }) => {
   expect(() => decodeTextFile(bytes)).toThrow(`At ${location} encoding`);
+});
+
+test.each([
+  { what: "UTF-16 LE without a mark", bytes: utf16(text, "little") },
+  { what: "UTF-16 BE without a mark", bytes: utf16("a = 1", "big") },
+  { what: "an archive", bytes: Buffer.of(0x1f, 0x8b, 8, 0) },
+])("$what is not a text file", ({ bytes }) => {
+  expect(() => decodeTextFile(bytes)).toThrow("not a text file");
+});
+
+test("a request body may end in a zero byte, as Consul allows after JSON", () => {
+  expect(decodeText(Buffer.from("{}\0"))).toBe("{}\0");
 });
 
 test("an empty file decodes to an empty string", () => {

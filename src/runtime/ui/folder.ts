@@ -9,7 +9,7 @@ import { Semaphore } from "../../lib/async/semaphore.ts";
 import { messageOf, errnoOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import type { RetainedMap, Retention } from "../../lib/retention/retention.ts";
-import { decodeTextFile } from "../../lib/text/text-file.ts";
+import { decodeText } from "../../lib/text/text-file.ts";
 import { isWindows } from "../windows/system.ts";
 
 /** Larger files are streamed. */
@@ -91,7 +91,7 @@ class FolderFile implements UiFile {
   }
 
   async text(): Promise<string> {
-    return decodeTextFile(await this.#bytes());
+    return decodeText(await this.#bytes());
   }
 
   #bytes(): Promise<Uint8Array> {

@@ -6,7 +6,7 @@ import type { UiFile, UiFiles } from "../../http/ui/files.ts";
 import { coalesce } from "../../lib/async/coalesce.ts";
 import { messageOf, ProconsulError } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
-import { decodeTextFile } from "../../lib/text/text-file.ts";
+import { decodeText } from "../../lib/text/text-file.ts";
 
 /** Consul's name for the combined script. */
 export const providerScript = "assets/compiled-metrics-providers.js";
@@ -31,7 +31,7 @@ export function withProviderScripts(files: UiFiles, paths: () => readonly string
 
 async function textAt(path: string, log: Log): Promise<string> {
   try {
-    return decodeTextFile(await readFile(path));
+    return decodeText(await readFile(path));
   } catch (error) {
     log.error("cannot read a script of ui_config.metrics_provider_files", { path, error: messageOf(error) });
     throw new ProviderScriptError();

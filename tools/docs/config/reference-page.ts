@@ -57,8 +57,8 @@ proconsul agent -config-dir=/etc/proconsul.d
 - \`-config-dir\` reads every \`.hcl\` and \`.json\` file in a directory, in name order. It skips subdirectories, and files
   left by editors and file managers: \`._a.json\`, \`.#a.json\`, \`a.json~\`.
 - \`-config-file\` reads one file. If it has another extension, add \`-config-format=hcl\` or \`-config-format=json\`.
-- HCL is version 1, as in Consul. Files must be UTF-8 or UTF-16. Another encoding is rejected, with the position of the
-  first invalid character.
+- HCL is version 1, as in Consul. Files must be UTF-8, or UTF-16 with a byte-order mark. Another encoding is
+  rejected.
 - A syntax error is reported with its line, column and character. JSON in an \`.hcl\` file may have trailing commas.
 - A duplicate key in a JSON object is an error if a list or an object would be lost. For a string, number or boolean,
   the last value wins, with a warning, in HCL too. Use \`checks\` or \`services\` to define several checks or services.
