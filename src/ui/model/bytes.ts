@@ -1,4 +1,5 @@
 /** Hex and base64 formatting of binary values. */
+import { toHex } from "../../lib/bytes/hex-text.ts";
 
 const rowBytes = 16;
 
@@ -41,5 +42,5 @@ export function sameBytes(one: Uint8Array, other: Uint8Array): boolean {
 }
 
 function pairs(bytes: Uint8Array): string {
-  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join(" ");
+  return toHex(bytes, " ");
 }

@@ -6,6 +6,7 @@ import { beginBrowserLogin, endBrowserLogin } from "../../client/acl/login.ts";
 import { ClientUseError } from "../../client/http/errors.ts";
 import type { HttpClient } from "../../client/http/http-client.ts";
 import { openWebClient } from "../../client/http/web-client.ts";
+import { toHex } from "../../lib/bytes/hex-text.ts";
 
 export interface PendingLogin {
   readonly method: string;
@@ -39,9 +40,7 @@ export function openLoginClient({
 /** Redirects to the provider. Rejects if the agent refuses or returns a non-HTTP URL. */
 export async function startOidcLogin(login: Omit<PendingLogin, "nonce">, backTo: string): Promise<void> {
   // `randomUUID` is unavailable over plain HTTP.
-  const nonce = [...crypto.getRandomValues(new Uint8Array(16))]
-    .map((byte) => byte.toString(16).padStart(2, "0"))
-    .join("");
+  const nonce = toHex(crypto.getRandomValues(new Uint8Array(16)));
   const address = await beginBrowserLogin(openLoginClient(login), {
     AuthMethod: login.method,
     ClientNonce: nonce,

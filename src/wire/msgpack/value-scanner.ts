@@ -7,8 +7,14 @@
 import { DecodeError } from "../../lib/errors.ts";
 
 export class ValueScanner {
-  #at = 0;
-  #pending = 0;
+  #at: number;
+  #pending: number;
+
+  /** Takes the arguments of a first `start`. */
+  constructor(from = 0, values = 0) {
+    this.#at = from;
+    this.#pending = values;
+  }
 
   /** Starts scanning for `values` values at offset `from`. */
   start(from: number, values: number): void {
