@@ -8,6 +8,7 @@ import { healthHistoryLog } from "../catalog/health-history.ts";
 import { anyFailure, getCheck, ownerKey, walkChecks } from "../catalog/tables.ts";
 import type { Scope } from "../store/scope.ts";
 import { scanLog } from "./scan.ts";
+import { foldName } from "../store/fold-name.ts";
 
 /** First letters of the statuses, from best to worst. */
 export const severityLetters = "puwc";
@@ -44,7 +45,7 @@ export function* visitTimelines(
   });
   const histories = new Map<string, HealthTransition[]>();
   yield* forEachSliced(transitions, (transition) => {
-    const key = ownerKey(transition.Node, `${transition.CheckID}\0${transition.ServiceName}`);
+    const key = `${ownerKey(transition.Node, transition.CheckID)}\0${foldName(transition.ServiceName)}`;
     if (histories.get(key)?.push(transition) === undefined) histories.set(key, [transition]);
   });
 
