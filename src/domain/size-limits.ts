@@ -2,7 +2,7 @@
  * Declares the limits on sizes whose cost is not linear, such as a name that each check repeats.
  *
  * They apply before a proposal, and only to growth. Apply, a full restore, replication and a peer's import never
- * consult them, since servers of all releases must agree there. `docs/reference/limits.md` lists each.
+ * consult `sizeLimits`, since servers of all releases must agree there. `docs/reference/limits.md` lists each.
  */
 import { chainDepthMax } from "./chain-depth.ts";
 import * as codes from "./errors/codes.ts";
@@ -55,6 +55,8 @@ export const sizeLimits = {
     max: 100_000,
     unit: "expanded characters",
   },
+  // Counts the cost beyond their length, which the size of a request limits.
+  entryPatterns: { subject: "the regular expressions of the entry", max: 100_000, unit: "characters" },
   chainBranches: { subject: "a discovery chain", max: 30_000, unit: "routes, splits and targets" },
   // A proxy's agent follows each target, and sends Envoy a cluster for it.
   chainTargets: { subject: "a discovery chain", max: 5_000, unit: "targets, including those of failover" },
@@ -107,6 +109,22 @@ export const sizeLimits = {
   // Agents have always closed the stream of a larger one.
   rpcReply: { subject: "a server's reply", max: kibibyte * kibibyte * kibibyte, unit: "bytes" },
 } as const satisfies Record<string, SizeLimit>;
+
+/** Further limits on the config entries of a namespace with a quota. */
+export const quotaEntryLimits = {
+  chainBranchesMax: 256,
+  /** The totals grow with the quota of objects, counted as at least `objectsMin`. */
+  perObject: { kibibytes: 4, branches: 4 },
+  objectsMin: 256,
+} as const;
+
+/**
+ * Characters that the templates of one evaluation may concatenate, compare and parse.
+ *
+ * This is the only limit here that apply consults: beyond it, a prepared query is stored unevaluated. Servers with
+ * different counts would disagree, so never change it.
+ */
+export const textBudgetChars = 16 * kibibyte * kibibyte;
 
 /** Returns the refusal of a size above its limit, unless the stored object is already as large. */
 export function sizeProblem(limit: SizeLimit, size: number, storedSize = 0): string | undefined {

@@ -3,7 +3,8 @@ import fc from "fast-check";
 import { HilError } from "./parse.ts";
 import measured from "./testdata/templates-1.16.json";
 import { HilTemplate, type HilNames, type HilScope } from "./template.ts";
-import { TextBudget, TextBudgetError, textBudgetChars } from "./text-budget.ts";
+import { TextBudget, TextBudgetError } from "./text-budget.ts";
+import { textBudgetChars } from "../size-limits.ts";
 
 const names: HilNames = {
   variables: new Set(["name.full", "name.prefix", "name.suffix", "agent.segment"]),

@@ -1,13 +1,6 @@
 import * as codes from "../errors/codes.ts";
 import { HilError } from "./parse.ts";
-
-/**
- * Characters that the templates of one evaluation may concatenate, compare and parse.
- *
- * Apply stores a prepared query unevaluated beyond this count, so servers with different counts would disagree. Never
- * change it.
- */
-export const textBudgetChars = 16 * 1024 * 1024;
+import { textBudgetChars } from "../size-limits.ts";
 
 export class TextBudgetError extends HilError {}
 

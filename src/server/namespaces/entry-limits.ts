@@ -14,11 +14,9 @@ import { routingTargets } from "../../wire/structs/config/routing-targets.ts";
 import { growsLargeField, sizeOf } from "../../wire/namespaces/row-size.ts";
 import { checkRowSize, limitError, quotaOf } from "./row-limits.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
+import { quotaEntryLimits } from "../../domain/size-limits.ts";
 
-const chainBranchesMax = 256;
-/** The totals grow with the quota of objects, counted as at least `objectsMin`. */
-const perObject = { kibibytes: 4, branches: 4 } as const;
-const objectsMin = 256;
+const { chainBranchesMax, perObject, objectsMin } = quotaEntryLimits;
 /** A wildcard listener expands to all services. */
 const wildcardBranches = 32;
 

@@ -6,24 +6,23 @@ import { FilterError } from "../../../wire/filter/filter-error.ts";
 import { FilterSizeError, parseBounded } from "../../../wire/filter/request-filter.ts";
 import type { ConfigEntry } from "../../../wire/structs/config/entry.ts";
 import { qualifiedNameOf } from "../../../wire/structs/config/references.ts";
-
-/** Cost of all patterns beyond their length, which the size of a request limits. See `costOf`. */
-const expansionMax = 100_000;
+import { sizeLimits } from "../../../domain/size-limits.ts";
 
 /** Returns the reason to refuse a write. Refuses only growth. */
 export function costProblem(scope: Scope, entry: ConfigEntry): string | undefined {
+  const { subject, max, unit } = sizeLimits.entryPatterns;
   const { expansion, largeFilters } = measure(entry);
-  if (expansion <= expansionMax && largeFilters.size === 0) return undefined;
+  if (expansion <= max && largeFilters.size === 0) return undefined;
 
   const stored = readWrittenEntry(scope, { kind: entry.Kind, name: qualifiedNameOf(entry) });
   const before = stored && measure(stored);
   for (const [filter, problem] of largeFilters) if (before?.largeFilters.has(filter) !== true) return problem;
-  if (expansion <= Math.max(expansionMax, before?.expansion ?? 0)) return undefined;
-  const limit = `repetitions and classes may add at most ${expansionMax} characters`;
-  return `the regular expressions of the entry are too large: ${limit}`;
+  if (expansion <= Math.max(max, before?.expansion ?? 0)) return undefined;
+  return `${subject} are too large: repetitions and classes may add at most ${max} ${unit}`;
 }
 
 interface EntryCost {
+  /** Cost of all patterns beyond their length. See `costOf`. */
   readonly expansion: number;
   /** The refusals of subsets' filters, by the filter's text. */
   readonly largeFilters: ReadonlyMap<string, string>;
