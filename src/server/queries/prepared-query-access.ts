@@ -3,9 +3,7 @@ import { probing, type Authorizer } from "../../acl/authorizer.ts";
 import type { PreparedQuery } from "../../wire/structs/prepared-query.ts";
 import { enforce, permits } from "../../acl/declared-checks.ts";
 import { queryRead, queryWrite } from "../../wire/acl/row-checks.ts";
-
-/** Placeholder for a query's redacted token. Clients must not send it back. */
-export const redactedToken = "<hidden>";
+import { redactedToken } from "../../wire/queries/query-rules.ts";
 
 /** A token's permissions on queries. */
 export interface QueryAccess {
@@ -16,9 +14,13 @@ export interface QueryAccess {
   redacted(query: PreparedQuery): PreparedQuery;
 }
 
+/** A template always has a name, which may be the empty prefix. */
+export function hasName({ Name, Template }: PreparedQuery): boolean {
+  return Name !== "" || Template.Type !== "";
+}
+
 /** ACL rules match query names. Unnamed queries are accessible with `acl:write` or by knowing their ID. */
 export function queryAccess(authorizer: Authorizer): QueryAccess {
-  const hasName = ({ Name, Template }: PreparedQuery): boolean => Name !== "" || Template.Type !== "";
   return {
     mayRead: (query) =>
       hasName(query) ? permits(authorizer, queryRead, query.Name) : authorizer.may("acl:write"),

@@ -20,7 +20,7 @@ import {
 import { NodeService, ServiceConnect } from "../../wire/definitions/service.ts";
 import type { Endpoint, QueryDatacenters, RootContext } from "../context.ts";
 import { preparedQueryEndpoints } from "./prepared-query.ts";
-import { redactedToken } from "./prepared-query-access.ts";
+import { redactedToken } from "../../wire/queries/query-rules.ts";
 import { Server } from "../server.ts";
 import { InstantConsensus, testContext } from "../testing/kit.ts";
 import { ensureService } from "../../state/catalog/services.ts";

@@ -11,7 +11,7 @@ import {
 } from "../../wire/structs/prepared-query.ts";
 import { Server } from "../server.ts";
 import { InstantConsensus, testContext } from "../testing/kit.ts";
-import { redactedToken } from "./prepared-query-access.ts";
+import { redactedToken } from "../../wire/queries/query-rules.ts";
 import { preparedQueryEndpoints } from "./prepared-query.ts";
 
 function drawQuery({ oneOf, mostly }: Draw): PreparedQuery {

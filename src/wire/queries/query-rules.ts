@@ -9,8 +9,10 @@ import { DecodeError } from "../../lib/errors.ts";
 import { parseGoDuration } from "../../lib/go/duration.ts";
 import { costOf, partsMax } from "../../lib/go/regexp.ts";
 import type { Rule } from "../../lib/rules.ts";
-import type { PreparedQuery } from "../../wire/structs/prepared-query.ts";
-import { redactedToken } from "./prepared-query-access.ts";
+import type { PreparedQuery } from "../structs/prepared-query.ts";
+
+/** Placeholder for a query's redacted token. Clients must not send it back. */
+export const redactedToken = "<hidden>";
 
 export const queryRules: readonly Rule<PreparedQuery>[] = [
   ({ Name, Template, Session }) => !(Name || Template.Type || Session) && "Must be bound to a session",
