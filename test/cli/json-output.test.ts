@@ -126,6 +126,7 @@ const others = `
   acl binding-rule delete, acl binding-rule update, acl bootstrap, acl policy create, acl policy delete,
   acl policy update, acl record start, acl record stop, acl role create, acl role delete, acl role update,
   acl set-agent-token, acl token clone, acl token create, acl token delete, acl token update, agent, config delete,
+  config export, config sync,
   config write, connect ca set-config, connect envoy, connect envoy pipe-bootstrap, connect expose, connect proxy,
   connect redirect-traffic, debug, event, exec, force-leave, intention create, intention delete, join, keygen,
   barrier, kv add, kv renew, queue configure, queue discard, queue push, queue retry, queue run,

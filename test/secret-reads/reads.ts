@@ -273,6 +273,7 @@ export const otherCommands = words(`
   acl role delete, acl role update, acl set-agent-token, acl templated-policy list,
   acl templated-policy preview, acl templated-policy read, acl token clone, acl token create,
   acl token delete, acl token update, agent, config delete, config write, connect ca set-config,
+  config export, config sync,
   connect envoy pipe-bootstrap, connect expose, connect proxy, connect redirect-traffic, debug, event,
   exec, force-leave, intention create, intention delete, join, keygen, keyring, kv delete, kv import,
   barrier, queue configure, queue discard, queue push, queue retry, queue run, kv add, kv renew,

@@ -42,7 +42,7 @@ export interface ContentItem {
 }
 
 /** The token may not see all items, so the site is neither equal to another nor different. */
-class HiddenContentError extends ProconsulError {
+export class HiddenContentError extends ProconsulError {
   readonly code = "client-hidden-content";
 
   constructor(client: HttpClient, items: string) {
@@ -116,15 +116,27 @@ async function planReads(prefix: string, { client, options }: Visit): Promise<Re
   return reads.has(".") || reads.has("/") ? whole : reads;
 }
 
-async function visitEntries(kind: string, { client, options, visit }: Visit): Promise<void> {
+/** Returns the entries of a kind as the API has them. Rejects with a `ProconsulError`, also if ACLs hide any. */
+export async function readEntries(
+  client: HttpClient,
+  kind: string,
+  options: ReadOptions,
+): Promise<readonly JsonRecord[]> {
   const route = apiRoute("GET /v1/config/{kind}", { kind });
   try {
     const { value, isFiltered } = await readExact(client, route, { ...options, to: listOf(anyObject) });
     if (isFiltered === true) throw new HiddenContentError(client, `${kind} entries`);
-    for (const entry of value) visit({ kind, key: entryKeyOf(entry).name, fields: entryFields(kind, entry) });
+    return value;
   } catch (error) {
     // A site that does not know a kind has no entries of it.
-    if (!(error instanceof StatusError && hasCode(error.body, codes.unknownEntryKind))) throw error;
+    if (error instanceof StatusError && hasCode(error.body, codes.unknownEntryKind)) return [];
+    throw error;
+  }
+}
+
+async function visitEntries(kind: string, { client, options, visit }: Visit): Promise<void> {
+  for (const entry of await readEntries(client, kind, options)) {
+    visit({ kind, key: entryKeyOf(entry).name, fields: entryFields(kind, entry) });
   }
 }
 
@@ -146,7 +158,7 @@ function entryFields(kind: string, entry: JsonRecord): JsonRecord {
 }
 
 /** Agents with namespaces write "default" where others write nothing. The keys of free-form maps are the user's. */
-function withoutDefaultTenancy(value: unknown): unknown {
+export function withoutDefaultTenancy(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withoutDefaultTenancy);
   if (typeof value !== "object" || value === null) return value;
   return Object.fromEntries(

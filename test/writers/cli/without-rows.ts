@@ -7,6 +7,7 @@ export const readers: readonly string[] = [
     .filter(([, { kind, refusedFlags }]) => kind !== "write" && refusedFlags === undefined)
     .map(([name]) => name),
   ...`acl auth-method read, acl token list, acl token read, connect ca get-config, connect envoy pipe-bootstrap, debug,
+  config export,
   keygen, migrate check, monitor, operator recover inspect, operator recover plan, operator upgrade check, sites diff,
   sites find, sites status, sites ui, snapshot decode, snapshot diff, snapshot inspect, snapshot save, tls ca create,
   tls cert create, troubleshoot ports, troubleshoot proxy, troubleshoot upstreams, validate, version, watch`.split(
@@ -33,6 +34,7 @@ export const testedElsewhere: Readonly<Record<string, readonly string[]>> = {
   "test/cluster/events-keyring.test.ts": ["keyring"],
   "test/cluster/recovery.test.ts": ["operator may-stop", "operator recover apply"],
   "test/cluster/replication-pause.test.ts": ["operator resume-replication"],
+  "test/config-sync/protections.test.ts": ["config sync"],
   "test/joining/invitations.test.ts": ["cluster invite", "operator rollback check"],
   "test/joining/setup.test.ts": ["cluster init", "cluster join"],
   "test/mesh/peering-mesh.test.ts": ["connect proxy"],

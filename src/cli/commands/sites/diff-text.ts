@@ -21,7 +21,7 @@ export function driftLines(
 }
 
 /** Shows a changed value or changed rules as a unified diff, and all else as `snapshot diff` does. */
-function linesOf(difference: Difference, disclosure: Disclosure): readonly string[] {
+export function linesOf(difference: Difference, disclosure: Disclosure): readonly string[] {
   const shown = showDifference(difference, disclosure);
   const isKey = shown.Kind === "kv";
   const long = shown.Fields.find(({ Path }) => Path === (isKey ? "Value" : "Rules"));

@@ -43,7 +43,7 @@ export const refusedCommands: Readonly<Record<string, readonly string[]>> = {
     snapshot agent, watch`,
   ),
   "works with this machine or its files": names(
-    `cluster init, cluster join,
+    `cluster init, cluster join, config export, config sync,
     connect redirect-traffic, debug, keygen, login, migrate check, operator recover apply, operator recover inspect,
     operator recover plan, operator recover salvage, operator upgrade check, snapshot decode, snapshot diff,
     snapshot inspect, snapshot save, tls ca create, tls cert create, troubleshoot ports, troubleshoot proxy,

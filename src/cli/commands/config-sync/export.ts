@@ -1,0 +1,105 @@
+/** Writes a cluster's objects as the files of `config sync`. */
+import { readCluster, type LiveObject } from "../../../client/config-sync/cluster.ts";
+import { policyKind } from "../../../client/config-sync/objects.ts";
+import { ownershipProblem } from "../../../client/config-sync/plan.ts";
+import { replay } from "../../../client/http/http-client.ts";
+import { forEachConcurrent } from "../../../lib/async/for-each-concurrent.ts";
+import { escapeInline } from "../../../lib/text/characters.ts";
+import { listAt, textAt } from "../../../lib/text/json-path.ts";
+import { stringifyExact } from "../../../lib/text/stringify-exact.ts";
+import { CommandFailure, defineCommand, orFail, takeArgument } from "../../command.ts";
+import type { CliHost } from "../../host.ts";
+import { withProgress } from "../../output/progress.ts";
+import { metaSuffix, pathOf } from "./layout.ts";
+import { findSecret } from "./secrets.ts";
+import { selectKinds } from "./source.ts";
+import { availableKinds, openTarget, readFailure, targetFlags } from "./target.ts";
+
+export const configExportCommand = defineCommand({
+  usage: "config export [options] DIR",
+  about: `Writes policies, roles, config entries and prepared queries to DIR, as files for "config sync".
+
+    $ {program} config export cluster/
+
+DIR must be empty or absent. Objects that have an owner or hold a secret are skipped and named.
+Tokens, built-in policies, auth methods, binding rules, namespaces and inline certificates are never
+exported.`,
+  flags: targetFlags,
+  run: async (context) => {
+    const { host } = context;
+    const folder = takeArgument(context.args, "one", "DIR");
+    if (folder === "") throw new CommandFailure("Missing DIR argument");
+    await orFail(requireEmpty(host, folder), (reason) => `Error! ${reason}`);
+
+    const { client, namespace, topology } = await openTarget(context);
+    const kinds = availableKinds(selectKinds(context.flags.kind, namespace), topology);
+    const { objects } = await orFail(
+      withProgress(host, "Reading objects", (progress) => {
+        progress.begin("Reading objects", "items");
+        return readCluster(client, { kinds, namespace, onRead: (count) => progress.add(count) });
+      }),
+      readFailure,
+    );
+
+    const files = new Map<string, string>();
+    let count = 0;
+    for (const object of [...objects.values()].filter(({ kind }) => kinds.includes(kind))) {
+      const reason = skipReason(object);
+      if (reason === undefined) {
+        addFiles(files, object);
+        count += 1;
+      } else if (object.kind !== policyKind || object.exemption === undefined) {
+        // The ID of an unnamed query grants access to it.
+        context.err(escapeInline(`Skipped ${[object.kind, object.name].join(" ").trim()}: ${reason}`));
+      }
+    }
+
+    await orFail(writeFiles(host, folder, files), (reason) => `Error! The export is incomplete: ${reason}`);
+    context.out(`Exported ${count} ${count === 1 ? "object" : "objects"} to ${escapeInline(folder)}`);
+    return 0;
+  },
+});
+
+/** A new repository counts as empty. */
+async function requireEmpty({ files }: CliHost, folder: string): Promise<void> {
+  if (!(await files.exists(folder))) return;
+  if ((await files.listDirectory(folder)).some((name) => name !== ".git")) {
+    throw new CommandFailure(`Error! ${escapeInline(folder)} is not empty`);
+  }
+}
+
+function skipReason(object: LiveObject): string | undefined {
+  const problem = ownershipProblem(object, "");
+  if (problem !== undefined) return problem;
+  const path = findSecret(object);
+  return path === undefined ? undefined : `${path} looks secret`;
+}
+
+function addFiles(files: Map<string, string>, object: LiveObject): void {
+  const json = (value: unknown): string => `${stringifyExact(value, 2)}\n`;
+  const { body } = object;
+  let path = pathOf(object);
+  // Long names are cut.
+  for (let copy = 2; files.has(path); copy += 1) path = pathOf(object).replace(/\.json$/u, `+${copy}.json`);
+  if (object.kind !== policyKind) return void files.set(path, json(body));
+
+  files.set(path, textAt(body, "Rules"));
+  const [Description, Datacenters] = [textAt(body, "Description"), listAt(body, "Datacenters")];
+  const meta = { ...(Description !== "" && { Description }), ...(Datacenters.length > 0 && { Datacenters }) };
+  if (Object.keys(meta).length > 0) files.set(path.replace(/\.hcl$/u, metaSuffix), json(meta));
+}
+
+/** Each write waits for the disk. */
+const writesMax = 16;
+
+function writeFiles(host: CliHost, folder: string, files: ReadonlyMap<string, string>): Promise<void> {
+  return withProgress(host, "Writing files", async (progress) => {
+    progress.begin("Writing files", "items", files.size);
+    const parents = [...files.keys()].map((path) => path.slice(0, path.lastIndexOf("/")));
+    for (const parent of new Set(["", ...parents])) await host.files.makeDirectory(`${folder}/${parent}`);
+    await forEachConcurrent(files, writesMax, async ([path, text]) => {
+      await host.files.write(`${folder}/${path}`, replay([new TextEncoder().encode(text)]), { mode: 0o666 });
+      progress.add(1);
+    });
+  });
+}

@@ -1,0 +1,190 @@
+/** Parses and validates the files of `config sync`. Each error names its file and line. */
+import {
+  identityNameCharacters,
+  isIdentityName,
+  isRoleName,
+  policyNameProblem,
+} from "../../../acl/rules/names.ts";
+import { parseRules } from "../../../acl/rules/parse.ts";
+import { templateUseProblem } from "../../../acl/rules/templates.ts";
+import type { AclRole } from "../../../client/config-sync/cluster.ts";
+import {
+  entryOfFile,
+  noPolicyMeta,
+  parsePolicyMeta,
+  parseQuery,
+  parseRole,
+  policyObject,
+  queryObject,
+  roleObject,
+  type PolicyMeta,
+  type SyncObject,
+} from "../../../client/config-sync/objects.ts";
+import type { JsonRecord } from "../../../client/json/shape.ts";
+import { parseEntry } from "../../../client/mesh/entry-parser.ts";
+import { DecodeError, ProconsulError } from "../../../lib/errors.ts";
+import { decodeTextFile } from "../../../lib/text/text-file.ts";
+import { memberText } from "../../file-flags.ts";
+import { lineOfProblem, type TextCheck } from "./error-line.ts";
+import { metaSuffix, nameInPath } from "./layout.ts";
+
+export class BadFileError extends ProconsulError {
+  readonly code = "bad-file";
+
+  constructor(path: string, line: number, problem: string) {
+    super(`${path}:${line}: ${problem}`);
+  }
+}
+
+export interface ObjectFile {
+  readonly path: string;
+  readonly object: SyncObject;
+  /** Throws `BadFileError` if `check` returns or throws an error. */
+  verify(check: (object: SyncObject) => string | undefined): void;
+}
+
+export interface FileContext {
+  readonly files: ReadonlyMap<string, Uint8Array>;
+  readonly namespace: string;
+  readonly warn: (message: string) => void;
+}
+
+/** Returns the message that `check` returns or throws. Of Go's list of errors, returns the first. */
+function problemOf(check: () => string | undefined): string | undefined {
+  let message: string | undefined;
+  try {
+    message = check();
+  } catch (error) {
+    if (!(error instanceof ProconsulError)) throw error;
+    message = error.message;
+  }
+  return message?.replace(/\d+ errors? occurred:\n\t\* (.*)[^]*/u, "$1");
+}
+
+/** Converts the text of a file, or a beginning of it. Throws a `ProconsulError`. */
+type Convert<T> = (text: string, isPartial: boolean) => T;
+
+function verifyText(path: string, text: string, check: TextCheck): void {
+  const safely: TextCheck = (part, isPartial) => problemOf(() => check(part, isPartial));
+  const problem = safely(text, false);
+  if (problem !== undefined) throw new BadFileError(path, lineOfProblem(text, problem, safely), problem);
+}
+
+function convertText<T>(path: string, text: string, convert: Convert<T>): T {
+  try {
+    return convert(text, false);
+  } catch (error) {
+    verifyText(path, text, (part, isPartial) => void convert(part, isPartial));
+    throw error;
+  }
+}
+
+/** Accepts a byte-order mark, UTF-16 and CRLF, so that a checkout on Windows has the same plan. */
+function textOf(path: string, { files }: FileContext): string {
+  const bytes = files.get(path) ?? new Uint8Array();
+  return convertText(path, "", () => decodeTextFile(bytes)).replaceAll("\r\n", "\n");
+}
+
+function objectFile(path: string, text: string, convert: Convert<SyncObject>): ObjectFile {
+  const object = convertText(path, text, convert);
+  return {
+    path,
+    object,
+    verify: (check) =>
+      verifyText(path, text, (part, isPartial) => check(isPartial ? convert(part, true) : object)),
+  };
+}
+
+function recordFile(
+  path: string,
+  context: FileContext,
+  convert: (given: JsonRecord) => SyncObject,
+): ObjectFile {
+  const text = textOf(path, context);
+  const whole = convertText(path, text, (part, isPartial) =>
+    parseEntry(part, (message) => void (isPartial || context.warn(`${path}: ${message}`))),
+  );
+  if (Object.keys(whole).length === 0) throw new BadFileError(path, 1, "the file is empty");
+
+  return objectFile(path, text, (part, isPartial) => {
+    if (!isPartial) return convert(whole);
+    // The kind and the name may come last.
+    const identity = Object.entries(whole).filter(([name]) => /^(?:kind|name)$/iu.test(name));
+    return convert({ ...Object.fromEntries(identity), ...parseEntry(part, () => undefined) });
+  });
+}
+
+function withName(given: JsonRecord, path: string): JsonRecord {
+  return Object.keys(given).some((name) => /^name$/iu.test(name))
+    ? given
+    : { ...given, Name: nameInPath(path) };
+}
+
+export function loadEntry(path: string, context: FileContext): ObjectFile {
+  return recordFile(path, context, (given) => entryOfFile(given, context.namespace));
+}
+
+export function loadQuery(path: string, context: FileContext): ObjectFile {
+  return recordFile(path, context, (given) => {
+    if (context.namespace !== "") throw new DecodeError("queries belong to the default namespace");
+    // Checked first, so that no other message can quote it.
+    if (memberText(given, "Token") !== "") {
+      throw new DecodeError("Token: a query with a token is never synced");
+    }
+    return queryObject(parseQuery(withName(given, path)));
+  });
+}
+
+function roleProblem(role: AclRole): string | undefined {
+  if (!isRoleName(role.Name)) return "Name may have only letters, digits, '-' and '_'";
+  if (role.Policies?.some(({ ID, Name }) => ID !== "" && Name === "") === true) {
+    return "link a policy by its Name: IDs differ between clusters";
+  }
+
+  const nodes = role.NodeIdentities ?? [];
+  const names = [
+    ...(role.ServiceIdentities ?? []).map((one) => one?.ServiceName),
+    ...nodes.map((one) => one?.NodeName),
+  ];
+  const invalid = names.map((name) => name ?? "").find((name) => !isIdentityName(name));
+  if (invalid !== undefined) {
+    return `the identity "${invalid}" has an invalid name. ${identityNameCharacters}`;
+  }
+  if (nodes.some((one) => one?.Datacenter === "")) return "a node identity needs a Datacenter";
+  return role.TemplatedPolicies?.map((one) => (one ? templateUseProblem(one) : undefined)).find(Boolean);
+}
+
+export function loadRole(path: string, context: FileContext): ObjectFile {
+  return recordFile(path, context, (given) => {
+    const role = parseRole(withName(given, path), context.namespace);
+    return { ...roleObject(role), problem: () => roleProblem(role) };
+  });
+}
+
+function loadPolicyMeta(path: string, context: FileContext): PolicyMeta {
+  if (!context.files.has(path)) return noPolicyMeta;
+  return convertText(path, textOf(path, context), (text) =>
+    parsePolicyMeta(parseEntry(text, () => undefined)),
+  );
+}
+
+export function loadPolicy(path: string, context: FileContext): ObjectFile {
+  const meta = loadPolicyMeta(path.replace(/\.hcl$/u, metaSuffix), context);
+  const Name = nameInPath(path);
+  return objectFile(path, textOf(path, context), (Rules) => ({
+    ...policyObject({ ...meta, Name, Rules }),
+    problem: () => policyNameProblem(Name) ?? void parseRules(Rules, context.namespace),
+  }));
+}
+
+/** Returns accessor IDs and auth methods in lower case. An error never quotes a line, which may be a secret. */
+export function loadAdmins(path: string, context: FileContext): ReadonlySet<string> {
+  const lines = textOf(path, context)
+    .split("\n")
+    .map((line) => line.replace(/#.*/u, "").trim().toLowerCase());
+  const bad = lines.findIndex((line) => !/^[\w-]*$/u.test(line));
+  if (bad >= 0) {
+    throw new BadFileError(path, bad + 1, "expected one accessor ID, or the name of one auth method");
+  }
+  return new Set(lines.filter((line) => line !== ""));
+}

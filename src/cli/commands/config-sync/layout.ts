@@ -1,0 +1,41 @@
+/** The paths of objects in a directory. */
+import { policyKind, queryKind, roleKind, type SyncObject } from "../../../client/config-sync/objects.ts";
+
+export const adminsFile = "admins.txt";
+export const entryFolder = "config";
+export const metaSuffix = ".meta.json";
+
+export const folders: ReadonlyMap<string, string> = new Map([
+  [policyKind, "policies"],
+  [roleKind, "roles"],
+  [queryKind, "queries"],
+]);
+
+const stemLengthMax = 200;
+const windowsDevice = /^(?:con|prn|aux|nul|com\d|lpt\d)(?:\.|$)/iu;
+
+function percentEncoded(text: string): string {
+  return Array.from(
+    new TextEncoder().encode(text),
+    (byte) => `%${byte.toString(16).padStart(2, "0").toUpperCase()}`,
+  ).join("");
+}
+
+/**
+ * Returns the path that an export gives an object. It is valid on Windows too, and never hidden. Only a policy, whose
+ * name is short, takes its name from the path.
+ */
+export function pathOf({ kind, name }: Pick<SyncObject, "kind" | "name">): string {
+  const escaped = name.replaceAll(/^\.|[^\w.-]/gu, percentEncoded);
+  const stem = windowsDevice.test(escaped) ? percentEncoded(escaped.charAt(0)) + escaped.slice(1) : escaped;
+  const folder = folders.get(kind) ?? `${entryFolder}/${kind}`;
+  return `${folder}/${stem.slice(0, stemLengthMax)}${kind === policyKind ? ".hcl" : ".json"}`;
+}
+
+/** Returns the name in the path of a policy, role or query. */
+export function nameInPath(path: string): string {
+  return path
+    .replace(/^[^/]*\//u, "")
+    .replace(/(?:\.meta)?\.(?:hcl|json)$/u, "")
+    .replaceAll(/%([0-7][\dA-F])/giu, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)));
+}

@@ -1,0 +1,123 @@
+/** Compares files with a cluster, and orders the writes. */
+import { must } from "../../lib/assert.ts";
+import { at, listAt } from "../../lib/text/json-path.ts";
+import { changedPaths } from "../snapshot/fields.ts";
+import { objectKinds } from "../snapshot/restore-kinds.ts";
+import type { ObjectWrite } from "../snapshot/restore-writes.ts";
+import type { ClusterState, LiveObject } from "./cluster.ts";
+import {
+  intentionsKind,
+  isAclKind,
+  keyOf,
+  markedBody,
+  policyKind,
+  queryKind,
+  sourcesOf,
+  type SyncObject,
+} from "./objects.ts";
+
+export interface PlanStep {
+  /** `keep` is an object of the owner without a file, and `extra` an unmarked one without a file. */
+  readonly action: "create" | "update" | "adopt" | "delete" | "same" | "keep" | "extra";
+  readonly kind: string;
+  readonly name: string;
+  readonly wanted?: SyncObject;
+  readonly live?: LiveObject;
+  /** The changed fields. */
+  readonly paths: readonly string[];
+  /** The reason for `keep`. */
+  readonly reason?: string;
+}
+
+export interface PlanInput {
+  readonly wanted: readonly SyncObject[];
+  readonly kinds: readonly string[];
+  readonly owner: string;
+  readonly prune: boolean;
+  isExcluded(object: SyncObject): boolean;
+}
+
+export function isChange({ action }: PlanStep): boolean {
+  return action !== "same" && action !== "keep" && action !== "extra";
+}
+
+/** Returns the reason why `owner` may not write an object. */
+export function ownershipProblem(object: SyncObject, owner: string): string | undefined {
+  if (object.externalSource !== "") return `it is managed by ${object.externalSource}`;
+  if (object.owner !== "" && object.owner !== owner) return `it is managed by ${object.owner}`;
+  return object.exemption;
+}
+
+function compare(wanted: SyncObject, live: LiveObject | undefined): PlanStep {
+  const { kind, name } = wanted;
+  if (live === undefined) return { action: "create", kind, name, wanted, paths: [] };
+  const paths = changedPaths(live.fields, wanted.fields);
+  const step = { kind, name, wanted, live, paths };
+  if (live.owner === "" && kind !== queryKind) return { ...step, action: "adopt" };
+  return { ...step, action: paths.length > 0 ? "update" : "same" };
+}
+
+function withoutFile(live: LiveObject, prune: boolean): PlanStep {
+  const step = { kind: live.kind, name: live.name, live, paths: [] };
+  if (live.owner === "") return { ...step, action: "extra" };
+  return prune
+    ? { ...step, action: "delete" }
+    : { ...step, action: "keep", reason: "no file; -prune deletes it" };
+}
+
+/** Returns the steps in the order of `kinds`. Deletions still have to pass `protectReferenced`. */
+export function planSteps({ objects }: ClusterState, input: PlanInput): readonly PlanStep[] {
+  const { wanted, kinds, owner, prune } = input;
+  const filed = new Set(wanted.map(keyOf));
+  const others = [...objects.values()].filter(
+    (live) =>
+      kinds.includes(live.kind) &&
+      !filed.has(keyOf(live)) &&
+      ownershipProblem(live, owner) === undefined &&
+      !input.isExcluded(live),
+  );
+  return [
+    ...wanted.map((one) => compare(one, objects.get(keyOf(one)))),
+    ...others.map((live) => withoutFile(live, prune)),
+  ].sort((a, b) => kinds.indexOf(a.kind) - kinds.indexOf(b.kind) || (a.name < b.name ? -1 : 1));
+}
+
+/** Tests for an entry that servers refuse to delete while these intentions exist. */
+function isNeededBy({ kind, name }: PlanStep, intentions: SyncObject): boolean {
+  const permissions = sourcesOf(intentions).flatMap(([, source]) => listAt(source, "Permissions"));
+  if (kind === "jwt-provider") {
+    const providers = [intentions.fields, ...permissions].flatMap((one) => listAt(one, "JWT", "Providers"));
+    return providers.some((provider) => at(provider, "Name") === name);
+  }
+  const setsProtocol = kind === "proxy-defaults" || (kind === "service-defaults" && name === intentions.name);
+  return setsProtocol && permissions.length > 0;
+}
+
+/**
+ * Splits the changes. `last` has the deletions of intentions, roles and policies, which could open or close access if
+ * their replacements were refused, and of the entries that those intentions need.
+ */
+export function phasesOf(
+  steps: readonly PlanStep[],
+): Readonly<Record<"first" | "last", readonly PlanStep[]>> {
+  const deletions = steps.filter(({ action }) => action === "delete").reverse();
+  const intentions = deletions.flatMap(({ kind, live }) => (kind === intentionsKind ? (live ?? []) : []));
+  const isLast = (step: PlanStep): boolean =>
+    step.kind === intentionsKind || isAclKind(step.kind) || intentions.some((one) => isNeededBy(step, one));
+  const [first, last] = [deletions.filter((step) => !isLast(step)), deletions.filter(isLast)];
+  return { first: [...steps.filter((step) => isChange(step) && step.action !== "delete"), ...first], last };
+}
+
+export function writeOf({ kind, name, wanted, live, paths }: PlanStep, owner: string): ObjectWrite {
+  // Servers accept stored rules that they would refuse as new ones, but only byte for byte.
+  const keepsRules = kind === policyKind && live !== undefined && !paths.includes("Rules");
+  const body = wanted && { ...markedBody(wanted, owner), ...(keepsRules && { Rules: live.body["Rules"] }) };
+  const change = body === undefined ? "delete" : "update";
+  return {
+    step: { kind, key: name, action: live === undefined ? "create" : change, note: "" },
+    rules: must(objectKinds.get(kind), "the kind is writable"),
+    id: live?.id ?? name,
+    modifyIndex: live?.modifyIndex ?? 0,
+    body,
+  };
+}

@@ -1,0 +1,320 @@
+/** Ownership, pruning, drift and the permissions of `config sync`. */
+import { afterAll, beforeAll, expect, test } from "bun:test";
+import { until } from "../../src/runtime/testing/until.ts";
+import { defaults, intentions, jwtMethod, readRule, signedJwt, World, type Token } from "./world.ts";
+
+const world = new World();
+beforeAll(async () => {
+  await world.start();
+  await world.call("PUT acl/auth-method", jwtMethod);
+});
+afterAll(() => world[Symbol.asyncDispose]());
+
+const role = (...names: readonly string[]): object => ({
+  Description: "a",
+  Policies: names.map((Name) => ({ Name })),
+});
+const pruneAll = "-prune -allow-empty";
+const actions = (text: string): readonly string[] =>
+  text
+    .match(/^(?:keep|delete|extra) .*/gmu)
+    ?.map((line) => line.replace(/ +/u, " ").replace(/[\da-f-]{36}/u, "ID")) ?? [];
+
+test("a manual edit is drift, and -strict also counts unmarked objects", async () => {
+  const files = { "policies/drift.hcl": readRule, "config/a.json": defaults("drift") };
+  await world.apply(files, "drift");
+  await world.call("PUT config", defaults("manual"));
+  expect((await world.sync(files, "drift", "-check -prune")).exit).toBe(0);
+  const strict = await world.sync(files, "drift", "-check -strict");
+  expect([strict.exit, ...actions(strict.text)]).toEqual([
+    2,
+    "extra service-defaults manual (no file and no owner)",
+  ]);
+
+  const policy = await world.call<{ ID: string }>("GET acl/policy/name/drift");
+  await world.call(`PUT acl/policy/${policy.ID}`, { ...policy, Rules: 'operator = "write"' });
+  const { exit, text } = await world.sync(files, "drift", "-check -diff");
+  expect(text).toMatch(/^update {2}acl-policy drift \(Rules\)\n[^]*-operator = "write"\n.*\+key_prefix/u);
+  expect([exit, (await world.sync(files, "drift", "-dry-run")).exit]).toEqual([2, 0]);
+  await world.apply(files, "drift");
+  expect(await world.call("GET acl/policy/name/drift")).toMatchObject({ ID: policy.ID, Rules: readRule });
+});
+
+test("a file never takes an object of another owner or of Kubernetes", async () => {
+  await world.call("PUT config", { ...defaults("pod"), Meta: { "external-source": "kubernetes" } });
+  const files = {
+    "policies/drift.hcl": "",
+    "config/a.json": defaults("drift"),
+    "config/b.json": defaults("pod"),
+  };
+  const { exit, text } = await world.sync(files, "other");
+  expect([exit, ...(text.match(/managed by \w+/gu) ?? [])]).toEqual([
+    1,
+    "managed by drift",
+    "managed by drift",
+    "managed by kubernetes",
+  ]);
+  expect(actions(await world.apply({}, "other", pruneAll))).toEqual([]);
+});
+
+test("-prune keeps what a token, role, binding rule, namespace or gateway may use", async () => {
+  const policies = ["free", "of-token", "of-role", "of-kept", "of-pruned", "of-ns", "of-rule", "of-file"];
+  const roles = {
+    pruned: role("of-pruned"),
+    kept: role("of-kept"),
+    bound: role(),
+    "t-a-x": role(),
+    "t-a-y": role(),
+    "ns-role": role(),
+  };
+  await world.apply(
+    {
+      ...Object.fromEntries(policies.map((name) => [`policies/${name}.hcl`, readRule])),
+      ...Object.fromEntries(Object.entries(roles).map(([name, body]) => [`roles/${name}.json`, body])),
+      "queries/q.json": { Service: { Service: "web" } },
+      "config/c.json": { Kind: "file-system-certificate", Name: "cert", Certificate: "/c", PrivateKey: "/k" },
+    },
+    "prune",
+  );
+  await world.call("PUT acl/token", { Policies: [{ Name: "of-token" }], Roles: [{ Name: "kept" }] });
+  await world.call("PUT acl/role", { ...role("of-role"), Name: "manual" });
+  await world.call("PUT namespace", {
+    Name: "team",
+    ACLs: { PolicyDefaults: [{ Name: "of-ns" }], RoleDefaults: [{ Name: "ns-role" }] },
+  });
+  for (const [BindType, BindName] of [
+    ["role", "bound"],
+    ["role", "t-${value.team}-x"],
+    ["policy", "of-rule"],
+    ["service", "pruned"],
+  ]) {
+    await world.call("PUT acl/binding-rule", { AuthMethod: "staff", BindType, BindName });
+  }
+  const TLS = { Certificates: [{ Kind: "file-system-certificate", Name: "cert" }] };
+  await world.call("PUT config", {
+    Kind: "api-gateway",
+    Name: "edge",
+    Listeners: [{ Name: "a", Port: 1, Protocol: "http", TLS }],
+  });
+
+  expect((await world.sync({ "admins.txt": "" }, "prune", "-prune")).text).toContain(
+    "-prune would delete all",
+  );
+  const files = { "roles/new.json": role("of-file") };
+  expect(await world.apply(files, "prune", "-dry-run")).toContain(
+    "keep    acl-policy free (no file; -prune deletes it)",
+  );
+  expect(actions(await world.apply(files, "prune", "-prune"))).toEqual([
+    "delete acl-policy free",
+    "keep acl-policy of-file (the acl-role new uses it)",
+    "keep acl-policy of-kept (the acl-role kept uses it)",
+    "keep acl-policy of-ns (the namespace team uses it)",
+    "delete acl-policy of-pruned",
+    "keep acl-policy of-role (the acl-role manual uses it)",
+    "keep acl-policy of-rule (the binding rule ID may name it)",
+    "keep acl-policy of-token (the token ID uses it)",
+    "keep acl-role bound (the binding rule ID may name it)",
+    "keep acl-role kept (the token ID uses it)",
+    "keep acl-role ns-role (the namespace team uses it)",
+    "delete acl-role pruned",
+    "keep acl-role t-a-x (the binding rule ID may name it)",
+    "delete acl-role t-a-y",
+    "keep file-system-certificate cert (the api-gateway edge uses it)",
+  ]);
+  expect(await world.call<unknown[]>("GET query")).toHaveLength(1);
+  expect((await world.sync(files, "prune", "-check -prune")).exit).toBe(0);
+});
+
+test("-exclude and -kind keep the objects that they leave out", async () => {
+  const files = {
+    "config/local/x.json": defaults("ex-a"),
+    "config/b.json": defaults("ex-b"),
+    "policies/ex.hcl": "",
+  };
+  await world.apply(files, "ex");
+  const changed = { "config/local/x.json": defaults("ex-a", "tcp"), "config/b.json": defaults("ex-b") };
+  for (const flags of ["-exclude=/policies/", "-kind=config"]) {
+    expect(await world.apply(changed, "ex", `-prune -check -exclude=local ${flags}`)).toContain(
+      "1 unchanged",
+    );
+  }
+
+  const text = await world.apply(files, "ex", "-exclude=local -exclude=lokal");
+  expect(text).toEndWith("2 unchanged\nWarning: -exclude=lokal matches no file and no object\n");
+});
+
+test("the plan flags each removed denial", async () => {
+  const deny = (name: string): string => `key "${name}" { policy = "deny" }\n`;
+  const path = (Action: string, PathPrefix: string): object => ({ Action, HTTP: { PathPrefix } });
+  const common = { "config/d.json": defaults("vault"), "policies/d-linked.hcl": deny("linked") };
+  const before = {
+    ...common,
+    "policies/d-edited.hcl": `${deny("a")}${deny("b")}service "s" { policy = "read" intentions = "deny" }\nnamespace "team" { ${deny("n")} }`,
+    "policies/d-gone.hcl": deny("gone"),
+    "policies/d-narrow.hcl": deny("narrow"),
+    "roles/d.json": role("d-linked"),
+    "config/i.json": intentions(
+      "vault",
+      { Name: "a", Action: "deny" },
+      { Name: "b", Action: "deny" },
+      { Name: "c", Permissions: [path("deny", "/x"), path("deny", "/y")] },
+    ),
+    "config/j.json": intentions("gone", { Name: "*", Action: "deny" }),
+  };
+  const after = {
+    ...common,
+    "policies/d-edited.hcl": deny("b"),
+    "policies/d-narrow.hcl": deny("narrow"),
+    "policies/d-narrow.meta.json": { Datacenters: ["dc2"] },
+    "roles/d.json": role(),
+    "config/i.json": intentions(
+      "vault",
+      { Name: "a", Action: "allow" },
+      { Name: "b", Action: "deny" },
+      { Name: "c", Permissions: [path("deny", "/y")] },
+    ),
+  };
+  expect(await world.apply(before, "deny")).not.toContain("denial");
+  expect<unknown>(
+    (await world.apply(after, "deny", "-prune")).match(/(?<=! removes a denial: ).*/gu),
+  ).toEqual([
+    'key "a" { policy = "deny" }',
+    'service "s" { intentions = "deny" }',
+    'namespace "team" { key "n" { policy = "deny" } }',
+    'key "gone" { policy = "deny" }',
+    'key "narrow" { policy = "deny" }, outside dc2',
+    'key "linked" { policy = "deny" } of the policy d-linked',
+    'from "*"',
+    'from "a"',
+    'from "c", Permissions[0]',
+  ]);
+});
+
+test("-check finds each token with acl:write outside admins.txt", async () => {
+  const { AccessorID: root } = await world.call<Token>("GET acl/token/self");
+  const files = {
+    "admins.txt": `${root.toUpperCase()} # root\n\nstaff\n`,
+    "policies/later.hcl": readRule,
+    "roles/bound.json": role("global-management"),
+  };
+  await world.apply(files, "prune");
+  const login = await world.call<Token>("POST acl/login", { AuthMethod: "staff", BearerToken: signedJwt() });
+  const later = await world.call<Token>("PUT acl/token", { Policies: [{ Name: "later" }] });
+  expect((await world.sync(files, "prune", "-check")).exit).toBe(0);
+
+  const unlisted = async (changes: object): Promise<readonly unknown[]> => {
+    const { exit, text } = await world.sync({ ...files, ...changes }, "prune", "-check");
+    return [exit, ...(text.match(/(?<=Not in admins.txt: the token )\S+/gu) ?? []).sort()];
+  };
+  expect(await unlisted({ "admins.txt": root })).toEqual([2, login.AccessorID]);
+  expect(await unlisted({ "policies/later.hcl": 'acl = "write"' })).toEqual([2, later.AccessorID]);
+
+  await world.call("PUT acl/policy", { Name: "no-acl", Rules: 'acl = "deny"' });
+  await world.call("PUT acl/policy", { Name: "acl", Rules: 'acl = "write"' });
+  await world.call("PUT acl/token", { Policies: [{ Name: "acl" }, { Name: "no-acl" }] });
+  const admins = [
+    await world.call<Token>("PUT acl/token", { Policies: [{ Name: "global-management" }] }),
+    await world.call<Token>("PUT acl/token", { Roles: [{ Name: "bound" }] }),
+    await world.call<Token>("PUT acl/token", {
+      TemplatedPolicies: [{ TemplateName: "builtin/nomad-server" }],
+    }),
+    await world.tokenWith("in-team", 'namespace "team" { acl = "write" }'),
+  ];
+  expect(await unlisted({})).toEqual([2, ...admins.map(({ AccessorID }) => AccessorID).sort()]);
+});
+
+test("refuses a plan that removes the caller's acl:write, even for a moment", async () => {
+  const files = { "policies/ci.hcl": 'acl = "write"', "roles/ci.json": role("ci") };
+  await world.apply(files, "ci");
+  const flags = `-kind=acl -token=${(await world.call<Token>("PUT acl/token", { Roles: [{ Name: "ci" }] })).SecretID}`;
+  for (const changes of [
+    { "policies/ci.hcl": 'acl = "read"' },
+    { "policies/ci.meta.json": { Datacenters: ["dc2"] } },
+    { "roles/ci.json": role() },
+    { "policies/ci-deny.hcl": 'acl = "deny"', "roles/ci.json": role("ci", "ci-deny") },
+    { "policies/ci.hcl": "", "policies/ci2.hcl": 'acl = "write"', "roles/ci.json": role("ci2") },
+  ]) {
+    const { exit, text } = await world.sync({ ...files, ...changes }, "ci", flags);
+    expect([exit, text]).toEqual([1, expect.stringContaining("would remove acl:write")]);
+  }
+  const renamed = { "policies/ci2.hcl": 'acl = "write"', "roles/ci.json": role("ci2") };
+  expect(actions(await world.apply(renamed, "ci", `${flags} -prune`))).toEqual(["delete acl-policy ci"]);
+});
+
+test("stops at a filtered list, and checks with a read-only token", async () => {
+  const { SecretID } = await world.tokenWith(
+    "partial",
+    'service "drift" { policy = "write" }\nquery "x" { policy = "write" }',
+  );
+  const files = { "config/a.json": defaults("drift", "tcp") };
+  for (const [flags, message] of [
+    [`-token=${SecretID} -kind=service-defaults`, "ACLs hide some service-defaults entries"],
+    [`-token=${SecretID} -kind=prepared-query`, "ACLs hide some queries"],
+    [`-token=${SecretID}`, "Permission denied"],
+  ] as const) {
+    expect(await world.sync(files, "drift", flags)).toEqual({
+      exit: 1,
+      text: expect.stringContaining(message),
+    });
+    expect(await world.run(`config export ${flags} ${world.folder()}`)).toEqual({
+      exit: 1,
+      text: expect.stringContaining(message),
+    });
+  }
+  const anonymous = await world.run(`config export -kind=config ${world.folder()}`, {
+    env: { CONSUL_HTTP_ADDR: world.url },
+  });
+  expect(anonymous.text).toContain("from a request without a token");
+
+  const { ID: Session } = await world.call("PUT session/create", { Node: "server", NodeChecks: [] });
+  await world.call("POST query", { Session, Service: { Service: "web" } });
+  const reader = await world.call<Token>("PUT acl/token", {
+    Policies: [{ Name: "builtin/global-read-only" }],
+  });
+  const checked = await world.sync(
+    { ...files, "admins.txt": "" },
+    "drift",
+    `-token=${reader.SecretID} -check -prune`,
+  );
+  expect(checked).toEqual({ exit: 2, text: expect.stringContaining("1 to update, 0 to adopt, 1 to delete") });
+});
+
+test("a federation keeps policies and roles, and a secondary writes only queries", async () => {
+  const files = { "policies/fed.hcl": "", "roles/fed.json": role(), "config/a.json": defaults("fed") };
+  await world.apply(files, "fed");
+  const primary = world.cluster.network.address(1);
+  world.startAgent("second", 3, "-server", "-bootstrap", "-datacenter=dc2", `-retry-join-wan=${primary}`);
+  const inSecondary = "-datacenter=dc2";
+  await until(
+    "replication",
+    async () => (await world.sync(files, "fed", `${inSecondary} -check`)).exit === 0,
+  );
+
+  const withQuery = { ...files, "queries/fed.json": { Service: { Service: "web" } } };
+  await world.apply(withQuery, "fed", inSecondary);
+  expect(await world.call("GET query?dc=dc2")).toMatchObject([{ Name: "fed" }]);
+  const { exit, text } = await world.sync(
+    { ...withQuery, "config/b.json": defaults("fed-b") },
+    "fed",
+    inSecondary,
+  );
+  expect([exit, text]).toEqual([1, expect.stringContaining("writes only queries")]);
+  expect(await world.call("GET config/service-defaults")).not.toContainEqual(
+    expect.objectContaining({ Name: "fed-b" }),
+  );
+
+  expect(actions(await world.apply({}, "fed", pruneAll))).toEqual([
+    "keep acl-policy fed (local tokens in dc2 may use it)",
+    "keep acl-role fed (local tokens in dc2 may use it)",
+    "delete service-defaults fed",
+  ]);
+});
+
+test("without ACLs, syncs the rest and refuses policies", async () => {
+  const agent = world.cluster.start({ name: "open", host: 4, args: ["-dev"] });
+  const flags = `-http-addr=${agent.url}`;
+  const files = { "config/a.json": defaults("a") };
+  await until("a leader", async () => (await world.sync(files, "o", `${flags} -prune`)).exit === 0);
+  expect((await world.sync({ ...files, "policies/a.hcl": "" }, "o", flags)).text).toContain("ACLs disabled");
+  expect((await world.export(flags)).text).toContain("Exported 0 objects");
+});
