@@ -259,7 +259,7 @@ export async function upgrade(site: Site, rng: Rng): Promise<void> {
 export async function rollBack(site: Site, rng: Rng): Promise<void> {
   await using spare = site.openSpare();
   spare.program = must(site.options.oldProgram, "the cluster began with an old program");
-  const release = /Proconsul v(\S+)/u.exec(await spare.runOk(["version"]))?.[1];
+  const release = /Proconsul v([^\s,]+)/u.exec(await spare.runOk(["version"]))?.[1];
   await site.manage(["operator", "rollback", "check", `-to=${release}`]);
   await spare.runOk(["operator", "upgrade", "check", (await site.saveBackup()).path]);
   const leader = await (await site.manager()).call<string>("status/leader", { token: site.token });
