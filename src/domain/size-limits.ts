@@ -39,7 +39,7 @@ export const sizeLimits = {
   },
   failoverTargets: { subject: "a query's Failover", max: 256, unit: "targets" },
   templateName: { subject: "a query template's Name", max: 512, unit: "characters" },
-  // On Node, 1.0.0-rc.3 overflows its stack at a sum of 7,400 characters.
+  // On Node, a recursive evaluation overflows the stack at a sum of 7,400 characters.
   templateExpressions: {
     subject: "the strings with expressions in a query template",
     max: 4 * kibibyte,

@@ -41,7 +41,7 @@ const toOutcome = pickOf(wireQueues.AckOutcome, {
 export interface Acknowledgement {
   /** False if the claim had ended. */
   readonly isAccepted: boolean;
-  /** The session's new item. Absent if the response does not tell, as that of an older agent. */
+  /** The session's new item. Absent if the response does not tell. */
   readonly next?: ClaimedItem | "empty";
 }
 
@@ -114,7 +114,7 @@ export async function acknowledgeItems(
   };
   const json = await client.exactJson({ ...route, query, signal });
 
-  // An older agent ignores `?next`: it only acknowledges, and responds with a boolean.
+  // Without `?next`, the response is a boolean.
   if (typeof json === "boolean") return [{ isAccepted: json }];
   const outcome = toOutcome(json);
   if (outcome.ClaimError !== "") return [{ isAccepted: outcome.Acknowledged }];

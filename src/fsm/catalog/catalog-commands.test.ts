@@ -143,7 +143,7 @@ describe("commands", () => {
     expect(Buffer.concat([...other.fsm.snapshot()]).equals(saved)).toBe(true);
   });
 
-  test("the checksums of a large node's rows are those of 1.0.0-rc.3", () => {
+  test("the checksums of a large node's rows stay as recorded", () => {
     const { fsm, store } = machine();
     fsm.apply(1, encodeCommand(registerCommand, { ...body, Address: long }));
     const sums = completeWork(tableChecksums(catalogPart.records(store, 1))).map(({ Sum }) => Sum);

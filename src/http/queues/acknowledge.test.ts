@@ -106,7 +106,7 @@ test("?next only acknowledges a key or a session that cannot claim", async () =>
   expect(await world.text(`PUT queue/ack/${keys[2]}?next`)).toMatch(/^400 .*missing session/u);
 });
 
-test("?next only acknowledges beside a server of 0.4", async () => {
+test("?next only acknowledges beside a server that lacks it", async () => {
   const { world, json, ack, status } = await open();
   const own = testPool.localMember();
   world.members.push({ ...own, name: "old", tags: { ...own.tags, ft_proconsul: "12" } });

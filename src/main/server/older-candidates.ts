@@ -46,7 +46,7 @@ function candidateOf({ pool }: Cluster, { kind, header }: RaftRequest): ServerMe
 }
 
 /**
- * Older candidates take a provisional vote for a denial. One with a single peer gets a full vote instead: it is part of
+ * Consul takes a provisional vote for a denial. Its candidate with a single peer gets a full vote instead: it is part of
  * every quorum, so it has all acknowledged writes, and could never be elected otherwise.
  */
 async function settleProvisional(

@@ -76,9 +76,9 @@ export const JoinReply = struct("ClusterJoinReply", {
   /** Secrets of the node's tokens. */
   AgentToken: str,
   DNSToken: str,
-  /** 0 if the server's configuration sets none, and from a server of 0.6. */
+  /** 0 if the server's configuration sets none. */
   RaftMultiplier: uint,
-  /** Engine that holds the log, such as "etcd"; "" for Raft, and from a server of 0.6. */
+  /** Engine that holds the log, such as "etcd"; "" for Raft. */
   ExternalLog: str,
 });
 export type JoinReply = Infer<typeof JoinReply>;
