@@ -76,11 +76,8 @@ export interface ClusterInputs {
 }
 
 /** A member of the Raft configuration. */
-interface Peer extends KnownServer {
+interface PolledPeer extends KnownServer {
   readonly state: "leader" | "voter" | "non-voter";
-}
-
-interface PolledPeer extends Peer {
   /** Its latest response, however old. A crash therefore shows only once gossip detects it. */
   readonly stats: ServerLogStats;
   /** True if `stats` are from this poll. */
@@ -132,49 +129,33 @@ export function areSameServers(a: readonly string[], b: readonly string[]): bool
 /** Builds the view that follows `previous`. Changes neither argument. */
 export function nextView(previous: ClusterView | undefined, inputs: ClusterInputs): ClusterView {
   const { nowMs, settings } = inputs;
-  const history: History = previous?.servers ?? new Map();
-  const peers = attachStats(listPeers(inputs, history), inputs, history);
-  const all = idsOf(peers);
-  const leaders = idsOf(peers, ({ state }) => state === "leader");
-  const voters = idsOf(peers, ({ state }) => state !== "non-voter");
+  const peers = inputs.configuration.map((server) =>
+    pollPeer(server, inputs, previous?.servers.get(server.id)),
+  );
+  const servers = new Map(
+    peers.map((peer) => [peer.id, judge(peer, inputs, previous?.servers.get(peer.id))]),
+  );
+  const voters = [...servers.values()].filter(({ state }) => state !== "non-voter").toSorted(byVoterRank);
+  const voterIds = voters.map(({ id }) => id);
 
-  const { notAlive, outOfContact, offLog, otherData, otherVoters } = findProblems(peers, voters, inputs);
-  const current = without(all, notAlive, outOfContact, offLog);
-  const healthy = without(current, otherData);
-  const unhealthy = without(all, healthy);
-  const diverged = without(current, healthy);
-  const spareCount = without(voters, unhealthy, otherVoters).length - quorumOf(voters.length, settings);
-
-  const judged = peers.map((peer) => ({
-    ...peer,
-    healthy: healthy.includes(peer.id),
-    hasOtherData: diverged.includes(peer.id),
-  }));
-  const servers = attachTimes(judged, inputs, history);
+  const reliable = voters.filter((voter) => voter.healthy && !hasOtherVoters(voter.stats, voterIds, inputs));
+  const spareCount = Math.max(0, reliable.length - quorumOf(voters.length, settings));
 
   return {
     builtMs: nowMs,
     observedSinceMs: previous?.observedSinceMs ?? nowMs,
     settings,
-    servers: new Map(servers.map((server) => [server.id, server])),
+    servers,
     removed: [...inputs.known.values()].filter(
-      ({ id, nodeStatus }) => nodeStatus === "failed" && !all.includes(id),
+      ({ id, nodeStatus }) => nodeStatus === "failed" && !servers.has(id),
     ),
-    leader: leaders[0],
-    voters: [
-      ...leaders,
-      ...sortIds(without(voters, leaders, unhealthy), servers, ({ stableSinceMs }) => stableSinceMs),
-      ...sortIds(without(voters, leaders, healthy), servers, ({ stableSinceMs }) => -1 * stableSinceMs),
-    ],
-    healthy: unhealthy.length === 0,
+    leader: voters.find(({ state }) => state === "leader")?.id,
+    voters: voterIds,
+    healthy: [...servers.values()].every(({ healthy }) => healthy),
     // Any failure may start an election, and a diverged winner would spread its data.
-    failureTolerance: diverged.some((id) => voters.includes(id)) ? 0 : Math.max(0, spareCount),
+    failureTolerance: voters.some(({ hasOtherData }) => hasOtherData) ? 0 : spareCount,
   };
 }
-
-type History = ClusterView["servers"];
-type Ids = readonly string[];
-type Problem = "notAlive" | "outOfContact" | "offLog" | "otherData" | "otherVoters";
 
 const anonymous = {
   name: "",
@@ -187,79 +168,65 @@ const anonymous = {
 const noStats: ServerLogStats = { lastContactMs: 0, lastTerm: 0, lastIndex: 0 };
 
 /** A server that gossip does not list counts as left, and keeps its last description. */
-function listPeers({ configuration, known, leaderId }: ClusterInputs, history: History): Peer[] {
-  return configuration.map(({ id, address, voter }) => {
-    const description = known.get(id) ?? { ...(history.get(id) ?? anonymous), nodeStatus: "left" };
-    const suffrage = voter ? "voter" : "non-voter";
-    return { ...description, id, address, state: id === leaderId ? "leader" : suffrage };
-  });
-}
-
-function attachStats(peers: readonly Peer[], { stats }: ClusterInputs, history: History): PolledPeer[] {
-  return peers.map((peer) => ({
-    ...peer,
-    stats: stats.get(peer.id) ?? history.get(peer.id)?.stats ?? noStats,
-    hasResponded: stats.has(peer.id),
-  }));
-}
-
-/** Returns the servers that have each problem. */
-function findProblems(
-  peers: readonly PolledPeer[],
-  voters: Ids,
-  inputs: ClusterInputs,
-): Record<Problem, Ids> {
-  const { leaderId, differingIds = [], configurationIndex = 0 } = inputs;
-  const { lastContactThresholdMs, maxTrailingLogs } = inputs.settings;
-  const head = inputs.ownLog ?? (leaderId === undefined ? undefined : inputs.stats.get(leaderId)) ?? noStats;
-  const isHeadKnown = head.lastIndex !== 0 && head.lastTerm !== 0;
-  const reporting = (test: (stats: ServerLogStats) => boolean): Ids =>
-    idsOf(peers, ({ stats }) => test(stats));
-
+function pollPeer(
+  { id, address, voter }: ConsensusServer,
+  { known, leaderId, stats }: ClusterInputs,
+  before: ServerView | undefined,
+): PolledPeer {
+  const description = known.get(id) ?? { ...(before ?? anonymous), nodeStatus: "left" };
+  const suffrage = voter ? "voter" : "non-voter";
   return {
-    notAlive: idsOf(peers, ({ nodeStatus }) => nodeStatus !== "alive"),
-    outOfContact: reporting(
-      ({ lastContactMs }) => !(lastContactMs >= 0 && lastContactMs <= lastContactThresholdMs),
-    ),
-    offLog: reporting(
-      ({ lastTerm, lastIndex }) =>
-        !isHeadKnown || lastTerm !== head.lastTerm || head.lastIndex - lastIndex > maxTrailingLogs,
-    ),
-    otherData: differingIds,
-    // Such a server stays healthy, but may block an election. Before `configurationIndex`, it merely lags.
-    otherVoters: reporting(
-      ({ lastIndex, voterIds }) =>
-        voterIds !== undefined && lastIndex >= configurationIndex && !areSameServers(voters, voterIds),
-    ),
+    ...description,
+    id,
+    address,
+    state: id === leaderId ? "leader" : suffrage,
+    stats: stats.get(id) ?? before?.stats ?? noStats,
+    hasResponded: stats.has(id),
   };
 }
 
-/** Restarts the stabilization time of new servers, and of those whose health has changed. */
-function attachTimes(
-  servers: readonly Omit<ServerView, "stableSinceMs" | "stableSinceWallMs">[],
-  { nowMs, wallMs }: ClusterInputs,
-  history: History,
-): ServerView[] {
-  return servers.map((server) => {
-    const before = history.get(server.id);
-    return before?.healthy === server.healthy
-      ? { ...server, stableSinceMs: before.stableSinceMs, stableSinceWallMs: before.stableSinceWallMs }
-      : { ...server, stableSinceMs: nowMs, stableSinceWallMs: wallMs };
-  });
+/** Decides a server's health. A new server, or a change of health, restarts the stabilization time. */
+function judge(peer: PolledPeer, inputs: ClusterInputs, before: ServerView | undefined): ServerView {
+  const isCurrent = peer.nodeStatus === "alive" && keepsUp(peer.stats, inputs);
+  const hasOtherData = isCurrent && inputs.differingIds?.includes(peer.id) === true;
+  const healthy = isCurrent && !hasOtherData;
+  const stable = before?.healthy === healthy ? before : undefined;
+  return {
+    ...peer,
+    healthy,
+    hasOtherData,
+    stableSinceMs: stable?.stableSinceMs ?? inputs.nowMs,
+    stableSinceWallMs: stable?.stableSinceWallMs ?? inputs.wallMs,
+  };
 }
 
-function idsOf(peers: readonly PolledPeer[], test: (peer: PolledPeer) => boolean = () => true): Ids {
-  return peers.filter(test).map(({ id }) => id);
+/** Requires recent contact with the leader, and a log near the leader's. No server passes while that log is unknown. */
+function keepsUp(own: ServerLogStats, { leaderId, ownLog, stats, settings }: ClusterInputs): boolean {
+  const head = ownLog ?? (leaderId === undefined ? undefined : stats.get(leaderId)) ?? noStats;
+  if (head.lastIndex === 0 || head.lastTerm === 0) return false;
+  const isInContact = own.lastContactMs >= 0 && own.lastContactMs <= settings.lastContactThresholdMs;
+  return (
+    isInContact &&
+    own.lastTerm === head.lastTerm &&
+    head.lastIndex - own.lastIndex <= settings.maxTrailingLogs
+  );
 }
 
-function without(ids: Ids, ...excluded: readonly Ids[]): Ids {
-  return ids.filter((id) => !excluded.some((list) => list.includes(id)));
+/** Such a server stays healthy, but may block an election. Before `configurationIndex`, it merely lags. */
+function hasOtherVoters(
+  { lastIndex, voterIds }: ServerLogStats,
+  expected: readonly string[],
+  { configurationIndex = 0 }: ClusterInputs,
+): boolean {
+  return voterIds !== undefined && lastIndex >= configurationIndex && !areSameServers(expected, voterIds);
 }
 
-/** Sorts by rising `key`, then by ID. */
-function sortIds(ids: Ids, servers: readonly ServerView[], key: (server: ServerView) => number): string[] {
-  return servers
-    .filter(({ id }) => ids.includes(id))
-    .toSorted((a, b) => key(a) - key(b) || (a.id < b.id ? -1 : 1))
-    .map(({ id }) => id);
+/** Gives the order of `ClusterView.voters`. IDs break ties. */
+function byVoterRank(a: ServerView, b: ServerView): number {
+  return (
+    Number(b.state === "leader") - Number(a.state === "leader") ||
+    Number(b.healthy) - Number(a.healthy) ||
+    (a.stableSinceMs - b.stableSinceMs) * (a.healthy ? 1 : -1) ||
+    (a.id < b.id ? -1 : 1)
+  );
 }
