@@ -377,7 +377,8 @@ describe("a worker", () => {
   test("reports an outage once for all slots, and again after another error or a recovery", async () => {
     const queue = proxied("client-reports");
     for (const value of [1, 2, 3]) await queue.push(value);
-    const [errors, finish] = [[] as string[], Promise.withResolvers<void>()];
+    const errors: string[] = [];
+    let finish = Promise.withResolvers<void>();
     let [started, refused] = [0, 0];
     const refuse = async (text: string, begin: () => unknown = () => undefined): Promise<void> => {
       refused = 0;
@@ -395,8 +396,12 @@ describe("a worker", () => {
     expect(errors).toEqual(["no route", "no leader"]);
     proxy.answer = () => undefined;
     await until("the items are gone", async () => (await consul.kv.keys("client-reports/")).length === 0);
-    await queue.push(4);
-    await until("the worker has recovered", () => started === 4);
+    // One slot's repetition has acknowledged all items, so the others may still wait for theirs.
+    finish = Promise.withResolvers();
+    await queue.pushAll([4, 4, 4]);
+    await until("all slots have recovered", () => started === 6);
+    finish.resolve();
+    await until("the items are gone", async () => (await consul.kv.keys("client-reports/")).length === 0);
     await refuse("no leader", () => consul.queue("client-reports").push(5));
     proxy.answer = () => undefined;
     expect(errors).toEqual(["no route", "no leader", "no leader"]);

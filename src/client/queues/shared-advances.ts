@@ -19,7 +19,7 @@ interface Batch {
 }
 
 /** Requests under way. With more, fewer items share one; with fewer, an item waits longer. */
-const requestsMax = 4;
+const requestsMax = 2;
 
 export class SharedAdvances {
   readonly #deps: Pick<LockOptions, "client" | "clock">;
@@ -77,7 +77,7 @@ export class SharedAdvances {
   }
 
   async #withTimeout<T>(request: (signal: AbortSignal) => Promise<T>): Promise<T> {
-    using timeout = new RequestTimeout(this.#deps.clock, new AbortController().signal, responseMs);
+    using timeout = new RequestTimeout(this.#deps.clock, undefined, responseMs);
     const result = await request(timeout.signal);
     timeout.release();
     return result;
