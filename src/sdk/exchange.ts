@@ -1,4 +1,5 @@
 /** Adds timeouts, retries and typed errors to the HTTP client that the CLI and web UI use. */
+import { withFields } from "../lib/collections/with-fields.ts";
 import { renderExchangeFailure } from "../client/http/transport-text.ts";
 import { StatusError } from "../client/http/errors.ts";
 import { HttpClient, readAll, type ApiReply, type ReadOptions } from "../client/http/http-client.ts";
@@ -245,7 +246,7 @@ export class Exchange {
   /** Like `query`, but runs `work` once. Its writes are repeated while that is safe. */
   write<T>(name: string, options: CallOptions, work: (client: HttpClient) => Promise<T>): Promise<T> {
     return this.#within({ name, isRead: false, waitMs: 0 }, options, ({ signal, track }) =>
-      work(this.client({ ...options, track }, signal)),
+      work(this.client(withFields(options, { track }), signal)),
     );
   }
 
@@ -333,10 +334,13 @@ export class Exchange {
     const attempt = (): Promise<HttpReply> =>
       sendWithRotation(
         // Added per attempt, since a lock keeps its client while the token file changes.
-        { ...request, headers: { ...request.headers, ...this.#credentials.headers(options.token) } },
+        withFields(request, {
+          headers: withFields(request.headers, this.#credentials.headers(options.token)),
+          delivery,
+        }),
         {
           clock,
-          send: (sent) => this.#scheduler.send({ ...sent, delivery }, options.isStreamed),
+          send: (sent) => this.#scheduler.send(sent, options.isStreamed),
           reloadToken: () => this.#credentials.reload(options.token),
         },
       );
@@ -348,32 +352,37 @@ export class Exchange {
     options: CallOptions,
     work: (attempt: Attempt) => Promise<T>,
   ): Promise<T> {
-    const signal = callerSignal(options);
+    const signal = options.signal === undefined ? undefined : callerSignal(options);
     const retries = options.retries ?? this.#defaults.retries;
     const timeMs = this.timeoutMs(options) + waitMs;
     const endMs = clock.monotonicMs() + timeMs;
 
     const retryMs = (count: number, error: unknown): number => this.retryMs(count) + retryAfterMs(error);
-    const policy = { clock, retries, retryMs };
     const isRetryable = (error: unknown): boolean =>
       isTransientError(error) && retryAfterMs(error) <= Math.max(0, endMs - clock.monotonicMs());
 
     let delivery: Delivery | undefined;
     const track = (request: ClassifiedRequest): Delivery =>
-      (delivery = new Delivery(request, { ...policy, endMs }));
+      (delivery = new Delivery(request, { clock, retries, retryMs, endMs }));
 
     using deadline = new RequestTimeout(clock, signal, timeMs);
     using _call = this.lifetime.add({ stage: "cleanup", isAwaited: () => waitMs === 0, abort: deadline.end });
     const attempt = (): Promise<T> => work({ signal: deadline.signal, track });
 
-    signal.throwIfAborted();
+    signal?.throwIfAborted();
     try {
-      const limits = { retries: retries ?? retriesDefault, signal: deadline.signal };
-      const result = await (isRead ? retry({ ...policy, ...limits, isRetryable }, attempt) : attempt());
+      const policy = {
+        clock,
+        retries: retries ?? retriesDefault,
+        retryMs,
+        isRetryable,
+        signal: deadline.signal,
+      };
+      const result = await (isRead ? retry(policy, attempt) : attempt());
       deadline.release();
       return result;
     } catch (error) {
-      signal.throwIfAborted();
+      signal?.throwIfAborted();
       const call = { ...this.call(name, options), idempotencyKey: delivery?.pendingKey };
       if (this.lifetime.isClosed) throw closedError(call.idempotencyKey);
       throw deadline.signal.aborted ? timeoutError(call, timeMs, error) : toConsulError(error, call);

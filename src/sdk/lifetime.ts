@@ -69,12 +69,11 @@ export class Lifetime {
   add(resource: Resource): Disposable {
     if (this.#begun.has(resource.stage)) throw closedError();
     this.#resources.add(resource);
-    return {
-      [Symbol.dispose]: () => {
-        this.#resources.delete(resource);
-        this.#wake?.();
-      },
+    const dispose = (): void => {
+      this.#resources.delete(resource);
+      this.#wake?.();
     };
+    return { [Symbol.dispose]: dispose };
   }
 
   /** Like `add`, with a signal that aborts with the caller's, or with `CLOSED` when the stage begins. */

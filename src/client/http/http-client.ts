@@ -112,8 +112,25 @@ export async function readJson(body: AsyncIterable<Uint8Array>): Promise<unknown
 }
 
 /** Yields a body that was already read. */
-export async function* replay(chunks: readonly Uint8Array[]): AsyncGenerator<Uint8Array> {
-  yield* chunks;
+export function replay(chunks: readonly Uint8Array[]): AsyncIterable<Uint8Array> {
+  return new ReplayedBody(chunks);
+}
+
+/** An async generator would cost each request several promises more. */
+class ReplayedBody implements AsyncIterableIterator<Uint8Array> {
+  readonly #chunks: Iterator<Uint8Array>;
+
+  constructor(chunks: readonly Uint8Array[]) {
+    this.#chunks = chunks.values();
+  }
+
+  async next(): Promise<IteratorResult<Uint8Array>> {
+    return this.#chunks.next();
+  }
+
+  [Symbol.asyncIterator](): this {
+    return this;
+  }
 }
 
 /** Calls one agent. */
@@ -190,12 +207,13 @@ export class HttpClient {
       throw new StatusError(reply.status, body, `${request.method} ${request.path}`).withRetryAfter(reply);
     }
 
+    const needsWatch = request.onBytes !== undefined || !(reply.body instanceof ReplayedBody);
     return {
       status: reply.status,
       index: indexText === undefined ? undefined : Number(indexText),
       indexText,
       header: (name) => reply.header(name),
-      body: this.#watched(reply, request.onBytes),
+      body: needsWatch ? this.#watched(reply, request.onBytes) : reply.body,
     };
   }
 

@@ -8,17 +8,17 @@ export class RequestTimeout implements Disposable {
   readonly signal: AbortSignal;
   readonly #clock: BaseClock;
   readonly #controller = new AbortController();
-  readonly #caller: AbortSignal;
+  readonly #caller: AbortSignal | undefined;
   #timer: Disposable | undefined;
   #isReleased = false;
 
   /** Without a timeout, only the caller's signal or `end` aborts it. */
-  constructor(clock: BaseClock, caller: AbortSignal, atMostMs?: number) {
+  constructor(clock: BaseClock, caller: AbortSignal | undefined, atMostMs?: number) {
     this.#clock = clock;
     this.#caller = caller;
     this.signal = this.#controller.signal;
-    caller.addEventListener("abort", this.end);
-    if (caller.aborted) this.end();
+    caller?.addEventListener("abort", this.end);
+    if (caller?.aborted === true) this.end();
     else if (atMostMs !== undefined) this.renew(atMostMs);
   }
 
@@ -32,7 +32,7 @@ export class RequestTimeout implements Disposable {
   release(): void {
     this.#isReleased = true;
     this.#timer?.[Symbol.dispose]();
-    this.#caller.removeEventListener("abort", this.end);
+    this.#caller?.removeEventListener("abort", this.end);
   }
 
   readonly end = (): void => {

@@ -36,9 +36,14 @@ export function apiRoute(name: RouteName, variables?: unknown): ApiRoute<unknown
 
 /** As `apiRoute`, for a caller whose own signature requires the variables. */
 export function fillRoute(name: RouteName, variables: object): ApiRoute {
-  const [method, template = ""] = name.split(" ");
-  const path = template.replaceAll(/\{(\w+)\}/gu, (_, key: string) => String(Reflect.get(variables, key)));
-  return { method, path } as ApiRoute;
+  const space = name.indexOf(" ");
+  let [path, at] = ["", space + 1];
+  for (let open = name.indexOf("{"); open >= 0; open = name.indexOf("{", at)) {
+    const close = name.indexOf("}", open);
+    path += name.slice(at, open) + String(Reflect.get(variables, name.slice(open + 1, close)));
+    at = close + 1;
+  }
+  return { method: name.slice(0, space), path: path + name.slice(at) } as ApiRoute;
 }
 
 /** Returns the percent-encoded path of a route, for a link or a command that the user copies. */

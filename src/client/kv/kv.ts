@@ -4,6 +4,7 @@
  * Keys are strings, since the agent's JSON cannot carry other bytes. Values are bytes. Flags are opaque 64-bit values,
  * so they are `bigint` throughout.
  */
+import { withFields } from "../../lib/collections/with-fields.ts";
 import * as wireKv from "../../wire/kv/structs.ts";
 import { unreachable } from "../../lib/assert.ts";
 import { fromBase64 } from "../../lib/bytes/base64.ts";
@@ -127,9 +128,9 @@ export function requestKey(
   options: KeyReadOptions,
 ): ReturnType<HttpClient["request"]> {
   return client.request({
-    ...apiRoute("GET /v1/kv/{key}", { key: key.replace(/^\//u, "") }),
-    query: { ...options.query, ...readQuery(options) },
+    query: withFields(options.query ?? {}, readQuery(options)),
     mayBeAbsent: true,
+    ...apiRoute("GET /v1/kv/{key}", { key: key.replace(/^\//u, "") }),
     ...readRequest(options),
   });
 }
@@ -166,7 +167,7 @@ export async function kvRead(
   key: string,
   options: ReadOptions = {},
 ): Promise<KvReading<KvPair | undefined>> {
-  const { found, index } = await fetchList(client, key, { ...options, query: {} });
+  const { found, index } = await fetchList(client, key, withFields(options, { query: {} }));
   const [first] = found;
   return { found: first === undefined ? undefined : toPair(first), index };
 }
@@ -252,14 +253,14 @@ export async function kvPut(
     throw new ClientUseError(`Invalid key. Key must not begin with a '/': ${write.key}`);
   }
   const sending = client.send({
-    ...apiRoute("PUT /v1/kv/{key}", { key: write.key }),
     query: {
-      ...(write.namespace === undefined ? {} : { ns: write.namespace }),
       flags: write.flags === 0n ? undefined : String(write.flags),
       ttl: ttlParameter(write),
+      ...(write.namespace === undefined ? {} : { ns: write.namespace }),
       ...conditionQuery(write.condition),
     },
     body: write.value,
+    ...apiRoute("PUT /v1/kv/{key}", { key: write.key }),
     ...readRequest(options),
   });
   const text = await (write.keepsTtl === true ? sending.catch(explainKeptTtl) : sending);

@@ -11,6 +11,6 @@ export function orAborted<Value>(work: Promise<Value>, signal: AbortSignal | und
     const giveUp = (): void => reject(abortedError());
     if (signal.aborted) giveUp();
     signal.addEventListener("abort", giveUp);
-    void work.then(resolve, reject).finally(() => signal.removeEventListener("abort", giveUp));
+    void work.then(resolve, reject).then(() => signal.removeEventListener("abort", giveUp));
   });
 }

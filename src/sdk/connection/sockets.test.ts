@@ -111,7 +111,7 @@ test("an abort closes the connection of an unread body", async () => {
 
 test("normalizes and validates the method", () => {
   const encode = (method: string) =>
-    encodeRequest({ ...request, method }, undefined, { origin: "http://[::1]:1", acceptsGzip: false });
+    encodeRequest({ ...request, method }, undefined, { host: "[::1]:1", acceptsGzip: false });
   expect(new TextDecoder().decode(encode("put"))).toStartWith("PUT / HTTP/1.1\r\nHost: [::1]:1\r\n");
   expect(() => encode("GET / HTTP/1.1\r\n\r\nPUT")).toThrow("Invalid HTTP method");
 });

@@ -222,6 +222,7 @@ export function codingsOf(values: string): readonly string[] {
 
 /** Accepts `identity`, compression and a repeated `chunked` as curl does; Go accepts a single `chunked` only. */
 function hasChunks(values: readonly string[]): boolean {
+  if (values.length === 0) return false;
   const codings = codingsOf(values.join(","));
   const unknown = codings.find((coding) => coding !== "chunked" && !compressions.has(coding));
   if (unknown !== undefined) throw new DecodeError(`unsupported transfer encoding: ${quoted(unknown)}`);

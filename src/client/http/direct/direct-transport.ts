@@ -27,17 +27,19 @@ const atOnceBytesMax = 4 * 1024;
 export class DirectTransport implements HttpTransport {
   readonly #pool: ConnectionPool;
   readonly #sockets: Sockets;
+  readonly #peer: { readonly host: string; readonly acceptsGzip: boolean };
   #isClosed = false;
 
   constructor(pool: ConnectionPool, sockets: Sockets) {
     this.#pool = pool;
     this.#sockets = sockets;
+    this.#peer = { host: new URL(sockets.origin).host, acceptsGzip: sockets.acceptsGzip };
   }
 
   async send(request: HttpRequest): Promise<HttpReply> {
     const { body } = request;
     const buffered = body === undefined || body instanceof Uint8Array ? body : await readAll(body);
-    const bytes = encodeRequest(request, buffered, this.#sockets);
+    const bytes = encodeRequest(request, buffered, this.#peer);
     // The server may have closed a connection while this process was busy or stopped.
     if (this.#pool.hasIdle) await this.#sockets.poll();
     const connection = this.#acquire(request.signal);
