@@ -1,36 +1,26 @@
 /**
- * Alias checks: mirror the health of a local service through a watch, or of a remote one through a blocking query.
- *
- * Node checks count too, except other aliases, which could keep each other and themselves unhealthy forever.
+ * Alias checks mirror the health of a service or node.
  *
  * The servers filter a remote target by the alias's token. A local target always passes on its status, but the name and
  * output of a failing check only if that token may read them.
+ *
+ * Source: Consul 1.16, for the statuses and outputs.
  */
 import type { Access } from "../../acl/access.ts";
 import { allowAll, type Authorizer } from "../../acl/authorizer.ts";
-import { noServers } from "../../domain/errors/codes.ts";
-import { hasCode } from "../../domain/errors/match.ts";
 import { localOwnerId } from "../../domain/local-ids.ts";
-import { backoffMs } from "../../lib/async/backoff.ts";
-import { nextIndex, runBlockingQueries } from "../../lib/async/blocking-queries.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { isUnexpected, unexpectedErrorLogger } from "../../lib/errors/unexpected.ts";
-import { catalogNodeServices, healthNodeChecks } from "../../wire/rpc/methods.ts";
-import { namespacedRpc } from "../../wire/rpc/namespaces.ts";
 import type { HealthCheck } from "../../wire/structs/catalog.ts";
-import { NodeSpecificRequest } from "../../wire/structs/common.ts";
 import { isSidecarOf } from "../registry/sidecar.ts";
 import { unexpectedResult, type PollResult } from "./poll.ts";
+import { followRemoteTarget } from "./remote-target.ts";
 import type { CheckRunner, RunnerDeps } from "./runner.ts";
 import { type QualifiedId, splitQualifiedId } from "../../domain/qualified-name.ts";
 
-/** Interval for re-evaluating local state without a notification. */
-const refreshMs = 60_000;
-const backoff = { firstMs: 1_000, maxMs: 60_000 };
-const queryTimeNs = 60e9;
-/** Maximum staleness of a response. */
-const staleMaxNs = 15e9;
 const hiddenOutput = "Aliased check failing. Its output is hidden unless this check's token may read it.";
+/** Longest time between evaluations of a local alias. A change of its token's permissions sends no notification. */
+const refreshIntervalMs = 60_000;
 
 export interface AliasOptions {
   readonly checkId: string;
@@ -41,61 +31,87 @@ export interface AliasOptions {
   readonly token: string;
 }
 
-/** The aliased service is in the check's own namespace. */
+/** The first result or request comes from a timer, never from this call. */
 export function startAlias(deps: RunnerDeps, options: AliasOptions): CheckRunner {
   if (options.node === "") return new LocalAlias(deps, options);
-  return new RemoteAlias(
-    { ...deps, rpc: namespacedRpc(deps.rpc, splitQualifiedId(options.checkId).Namespace) },
-    options,
-  );
+
+  const { checkId, node, serviceId } = options;
+  const stopping = new AbortController();
+  const logUnexpected = unexpectedErrorLogger(deps.log, { check: checkId });
+  followRemoteTarget(deps, options, {
+    signal: stopping.signal,
+    onChecks: (checks, exists) => {
+      const ownNode = deps.state.check(checkId)?.Node ?? "";
+      report(deps, options, aliasStatus(checks, { serviceId, node, exists, ownNode }));
+    },
+    onOutage: (error) => {
+      const output = `Failure checking aliased node or service: ${messageOf(error)}`;
+      report(deps, options, { status: "critical", output });
+    },
+    onBug: (error) => {
+      logUnexpected(error);
+      report(deps, options, unexpectedResult);
+    },
+  }).catch(logUnexpected);
+  return { stop: () => stopping.abort() };
 }
 
 function localTarget({ checkId, serviceId }: AliasOptions): QualifiedId {
   return localOwnerId({ Namespace: splitQualifiedId(checkId).Namespace, ServiceID: serviceId });
 }
 
+/** Computes and stores the result of a local alias, with the output that its token may read. */
 class LocalAlias implements CheckRunner {
   readonly #deps: RunnerDeps;
   readonly #options: AliasOptions;
+  readonly #logUnexpected: (error: unknown) => void;
   readonly #watches: readonly Disposable[];
-  #timer: Disposable;
   #drainWatch: Disposable | undefined;
+  #timer: Disposable | undefined;
+  #hasChanged = false;
   #stopped = false;
-  #pending = false;
   #isResolving = false;
   #reported: PollResult | undefined;
-  readonly #logUnexpected: (error: unknown) => void;
 
   constructor(deps: RunnerDeps, options: AliasOptions) {
     this.#deps = deps;
     this.#options = options;
     this.#logUnexpected = unexpectedErrorLogger(deps.log, { check: options.checkId });
-    // Node checks, including maintenance, have the service ID "".
-    this.#watches = [...new Set([localTarget(options), ""])].map((id) =>
-      deps.state.watchService(id, () => this.#scheduleEvaluation()),
-    );
+
+    const owners = new Set([localTarget(options), localTarget({ ...options, serviceId: "" })]);
+    this.#watches = [...owners].map((id) => deps.state.watchService(id, () => this.#onChange()));
     this.#followDrain();
-    this.#timer = deps.clock.after(0, () => this.#evaluate());
+    this.#onChange();
   }
 
   stop(): void {
     this.#stopped = true;
-    this.#drainWatch?.[Symbol.dispose]();
-    for (const watch of this.#watches) watch[Symbol.dispose]();
-    this.#timer[Symbol.dispose]();
+    for (const held of [...this.#watches, this.#drainWatch, this.#timer]) held?.[Symbol.dispose]();
   }
 
   refresh(): void {
-    this.#timer[Symbol.dispose]();
-    this.#evaluate();
+    if (this.#stopped) return;
+    // Comes first, so that a notification during the evaluation causes another.
+    this.#hasChanged = false;
+    this.#refreshIn(refreshIntervalMs);
+
+    try {
+      this.#reportTarget();
+    } catch (error) {
+      this.#fail(error);
+    }
   }
 
-  /** Defers the evaluation out of the notifying change, and coalesces notifications. */
-  #scheduleEvaluation(): void {
-    if (this.#pending || this.#stopped) return;
-    this.#pending = true;
-    this.#timer[Symbol.dispose]();
-    this.#timer = this.#deps.clock.after(0, () => this.#evaluate());
+  /** Defers the evaluation, so that one covers a whole batch of changes. */
+  #onChange(): void {
+    if (this.#stopped || this.#hasChanged) return;
+    this.#hasChanged = true;
+    this.#refreshIn(0);
+  }
+
+  #refreshIn(delayMs: number): void {
+    this.#timer?.[Symbol.dispose]();
+    this.#timer = this.#deps.clock.after(delayMs, () => this.refresh());
   }
 
   /** Returns the check of the target's drain. Its sidecar needs no query, since the servers drain that too. */
@@ -109,21 +125,9 @@ class LocalAlias implements CheckRunner {
       proxy?.DestinationServiceID === this.#options.serviceId &&
       proxy.DestinationServiceName === (state.service(target)?.Service ?? proxy.DestinationServiceName);
     if (isSidecar) return [];
-    this.#drainWatch ??= drains?.watch(target, () => this.#scheduleEvaluation());
+    this.#drainWatch ??= drains?.watch(target, () => this.#onChange());
     const drain = drains?.checkOf(target);
     return drain === undefined ? [] : [drain];
-  }
-
-  #evaluate(): void {
-    this.#pending = false;
-    if (this.#stopped) return;
-    this.#timer = this.#deps.clock.after(refreshMs, () => this.#evaluate());
-
-    try {
-      this.#reportTarget();
-    } catch (error) {
-      this.#fail(error);
-    }
   }
 
   #fail(error: unknown): void {
@@ -201,94 +205,6 @@ class LocalAlias implements CheckRunner {
   }
 }
 
-class RemoteAlias implements CheckRunner {
-  readonly #deps: RunnerDeps;
-  readonly #options: AliasOptions;
-  readonly #abort = new AbortController();
-  readonly #timer: Disposable;
-  readonly #logUnexpected: (error: unknown) => void;
-  #index = 0;
-
-  constructor(deps: RunnerDeps, options: AliasOptions) {
-    this.#deps = deps;
-    this.#options = options;
-    this.#logUnexpected = unexpectedErrorLogger(deps.log, { check: options.checkId });
-    const loop = {
-      clock: deps.clock,
-      signal: this.#abort.signal,
-      query: () => this.#query(),
-      failed: (error: unknown, retry: number) => this.#failed(error, retry),
-      restMs: () => 0,
-    };
-    this.#timer = deps.clock.after(0, () => void runBlockingQueries(loop));
-  }
-
-  stop(): void {
-    this.#abort.abort();
-    this.#timer[Symbol.dispose]();
-  }
-
-  async #query(): Promise<void> {
-    const { rpc, datacenter, state } = this.#deps;
-    const { checkId, node, serviceId, token } = this.#options;
-    const request = NodeSpecificRequest.make({
-      Datacenter: datacenter,
-      Node: node,
-      MinQueryIndex: this.#index,
-      MaxQueryTime: queryTimeNs,
-      AllowStale: true,
-      MaxStaleDuration: staleMaxNs,
-      Token: token,
-    });
-    const reply = await rpc.call(healthNodeChecks, request, this.#abort.signal);
-    if (this.#abort.signal.aborted) return;
-    // Never 0, which would busy-loop against a server that returns no index.
-    this.#index = Math.max(1, nextIndex(this.#index, reply.Index));
-    const checks = reply.HealthChecks ?? [];
-    const hasChecks = checks.some((check) => check.ServiceID === serviceId);
-    const exists = hasChecks || (await this.#exists());
-    if (this.#abort.signal.aborted) return;
-    const ownNode = state.check(checkId)?.Node ?? "";
-    const result = aliasStatus(checks, { serviceId, node, exists, ownNode });
-    report(this.#deps, this.#options, result);
-  }
-
-  /** Tolerates a single failure. Returns the delay before the retry. */
-  #failed(error: unknown, retry: number): number {
-    if (isUnexpected(error)) {
-      this.#logUnexpected(error);
-      report(this.#deps, this.#options, unexpectedResult);
-      return backoffMs(backoff, retry);
-    }
-
-    // An agent that has yet to join knows nothing that would replace the result from before its restart.
-    if (this.#index === 0 && hasCode(error, noServers)) return backoff.firstMs;
-    const output = `Failure checking aliased node or service: ${messageOf(error)}`;
-    if (retry > 0) report(this.#deps, this.#options, { status: "critical", output });
-    return backoffMs(backoff, retry);
-  }
-
-  /** Reports whether the node has the service, which may have no checks. Assumes it does on error. */
-  async #exists(): Promise<boolean> {
-    const { rpc, datacenter } = this.#deps;
-    const { node, serviceId, token } = this.#options;
-    try {
-      const request = NodeSpecificRequest.make({
-        Datacenter: datacenter,
-        Node: node,
-        AllowStale: true,
-        MaxStaleDuration: staleMaxNs,
-        Token: token,
-      });
-      const reply = await rpc.call(catalogNodeServices, request, this.#abort.signal);
-      return Object.values(reply.NodeServices?.Services ?? {}).some((service) => service?.ID === serviceId);
-    } catch (error) {
-      if (isUnexpected(error)) throw error;
-      return true; // The main query reports failures.
-    }
-  }
-}
-
 /** Stores a result, and logs a change to a failing status. */
 function report({ state, log }: RunnerDeps, { checkId }: AliasOptions, { status, output }: PollResult): void {
   if (status !== "passing" && status !== state.check(checkId)?.Status) {
@@ -309,36 +225,33 @@ interface AliasTarget {
   readonly mayRead?: (check: HealthCheck) => boolean;
 }
 
-/** Aggregates the aliased checks into one status and output. */
-export function aliasStatus(
-  checks: readonly HealthCheck[],
-  target: AliasTarget,
-): { readonly status: string; readonly output: string } {
-  let status = "passing";
-  let output = "No checks found.";
-  let found = false;
+/** Returns the worst status among the checks of the target and of its node. */
+export function aliasStatus(checks: readonly HealthCheck[], target: AliasTarget): PollResult {
+  const { serviceId, node, exists, mayRead } = target;
+  const counted = checks.filter((check) => isCounted(check, target));
+  const critical = counted.find((check) => check.Status === "critical");
 
-  for (const check of checks) {
-    if (target.node !== "" && target.node.toLowerCase() !== check.Node.toLowerCase()) continue;
-    const isOfService = check.ServiceID === target.serviceId;
-    if (check.ServiceID !== "" && !isOfService) continue;
-    // An alias of a whole remote node includes that node's aliases.
-    const isFollowed = target.serviceId === "" && check.Node !== target.ownNode;
-    if (check.ServiceID === "" && check.Type === "alias" && !isFollowed) continue;
-
-    found ||= isOfService;
-    if (check.Status === "critical" || check.Status === "warning") {
-      status = check.Status;
-      output = target.mayRead?.(check) === false ? hiddenOutput : quoted(check);
-      if (check.Status === "critical") break;
-    } else if (status === "passing") output = "All checks passing.";
+  // A check of the service proves that it exists, unless a critical check comes before it.
+  const proof = counted.find((check) => check.ServiceID === serviceId || check === critical);
+  if (!exists && proof?.ServiceID !== serviceId) {
+    return { status: "critical", output: `Service ${serviceId} could not be found on node ${node}` };
   }
 
-  if (found || target.exists) return { status, output };
-  return {
-    status: "critical",
-    output: `Service ${target.serviceId} could not be found on node ${target.node}`,
-  };
+  const worst = critical ?? counted.findLast((check) => check.Status === "warning");
+  if (worst === undefined) {
+    return { status: "passing", output: counted.length > 0 ? "All checks passing." : "No checks found." };
+  }
+  return { status: worst.Status, output: mayRead?.(worst) === false ? hiddenOutput : quoted(worst) };
+}
+
+function isCounted(
+  { Node, ServiceID, Type }: HealthCheck,
+  { serviceId, node, ownNode }: AliasTarget,
+): boolean {
+  if (node !== "" && Node.toLowerCase() !== node.toLowerCase()) return false;
+  if (ServiceID !== "") return ServiceID === serviceId;
+  // The aliases of a node could keep each other, and themselves, unhealthy for ever.
+  return Type !== "alias" || (serviceId === "" && Node !== ownNode);
 }
 
 function quoted({ Name, Output }: HealthCheck): string {
