@@ -4,6 +4,17 @@ import type { AccessLogs } from "./access-logs.ts";
 import { extension, type Message } from "./proto.ts";
 import { isHttp2 } from "./settings.ts";
 
+const router = extension("envoy.filters.http.router", "envoy.extensions.filters.http.router.v3.Router");
+const grpcFilters = [
+  extension("envoy.filters.http.grpc_stats", "envoy.extensions.filters.http.grpc_stats.v3.FilterConfig", {
+    statsForAllMethods: true,
+  }),
+  extension(
+    "envoy.filters.http.grpc_http1_bridge",
+    "envoy.extensions.filters.http.grpc_http1_bridge.v3.Config",
+  ),
+];
+
 /** Shared by all filters of one proxy. */
 export interface FilterContext {
   readonly logs: AccessLogs;
@@ -39,63 +50,56 @@ export interface FilterOptions {
   readonly clientDetails?: "APPEND_FORWARD" | "SANITIZE_SET";
 }
 
-/** Builds an HTTP connection manager or a TCP proxy, depending on the protocol. */
+/** Builds an HTTP connection manager for an L7 protocol, and a TCP proxy for any other. */
 export function proxyFilter(context: FilterContext, options: FilterOptions): Message {
-  return isL7Protocol(options.protocol) ? httpFilter(context, options) : tcpFilter(context, options);
-}
+  const { protocol, label, routeName, cluster, path, clientDetails } = options;
+  if (!isL7Protocol(protocol)) return tcpFilter(context, options);
 
-const filterPackage = "envoy.extensions.filters";
-
-export function tcpFilter(
-  context: FilterContext,
-  { scope, label, cluster = "" }: Pick<FilterOptions, "scope" | "label" | "cluster">,
-): Message {
-  return extension("envoy.filters.network.tcp_proxy", `${filterPackage}.network.tcp_proxy.v3.TcpProxy`, {
-    ...context.logs.ofFilter,
-    statPrefix: statPrefix(scope, label),
-    cluster,
-  });
-}
-
-/** Envoy replaces colons with underscores in cluster stats, but not in stat prefixes. */
-const statPrefix = (scope: string, label: string): string => `${scope}${label.replaceAll(":", "_")}`;
-
-const managerType = `${filterPackage}.network.http_connection_manager.v3.HttpConnectionManager`;
-
-function httpFilter(context: FilterContext, options: FilterOptions): Message {
-  const { protocol, clientDetails, routeName, cluster } = options;
-  const maxRequestHeadersKb = options.maxRequestHeadersKb || context.maxRequestHeadersKb;
-  const certDetails = { subject: true, cert: true, chain: true, dns: true, uri: true };
-  return extension("envoy.filters.network.http_connection_manager", managerType, {
-    ...context.logs.ofFilter,
-    statPrefix: statPrefix(options.scope, options.label),
-    ...(cluster === undefined
-      ? { rds: { routeConfigName: routeName, configSource: context.source } }
-      : { routeConfig: oneRoute(options, cluster) }),
-    httpFilters: [...(protocol === "grpc" ? grpcFilters : []), ...(options.httpFilters ?? []), router],
-    tracing: context.tracing ?? { randomSampling: {} },
-    ...options.normalization,
-    ...(maxRequestHeadersKb === 0 ? {} : { maxRequestHeadersKb }),
-    ...(options.stripsPort === true ? { stripAnyHostPort: true } : {}),
-    upgradeConfigs: [{ upgradeType: "websocket" }],
-    ...(isHttp2(protocol) ? { http2ProtocolOptions: {} } : {}),
-    ...(clientDetails === undefined
-      ? {}
-      : { forwardClientCertDetails: clientDetails, setCurrentClientCertDetails: certDetails }),
-  });
-}
-
-function oneRoute({ routeName, label, path, action }: FilterOptions, cluster: string): Message {
   const match = path === undefined ? { prefix: "/" } : { path };
-  const route = { match, route: { cluster, ...action } };
-  return { name: routeName, virtualHosts: [{ name: label, domains: ["*"], routes: [route] }] };
+  const virtualHost = {
+    name: label,
+    domains: ["*"],
+    routes: [{ match, route: { cluster, ...options.action } }],
+  };
+  const maxRequestHeadersKb = options.maxRequestHeadersKb || context.maxRequestHeadersKb;
+
+  return extension(
+    "envoy.filters.network.http_connection_manager",
+    "envoy.extensions.filters.network.http_connection_manager.v3.HttpConnectionManager",
+    {
+      ...sharedSettings(context, options),
+      ...(cluster === undefined
+        ? { rds: { routeConfigName: routeName, configSource: context.source } }
+        : { routeConfig: { name: routeName, virtualHosts: [virtualHost] } }),
+      httpFilters: [...(protocol === "grpc" ? grpcFilters : []), ...(options.httpFilters ?? []), router],
+      tracing: context.tracing ?? { randomSampling: {} },
+      ...options.normalization,
+      ...(maxRequestHeadersKb !== 0 && { maxRequestHeadersKb }),
+      ...(options.stripsPort === true && { stripAnyHostPort: true }),
+      upgradeConfigs: [{ upgradeType: "websocket" }],
+      ...(isHttp2(protocol) && { http2ProtocolOptions: {} }),
+      ...(clientDetails !== undefined && {
+        forwardClientCertDetails: clientDetails,
+        setCurrentClientCertDetails: { subject: true, cert: true, chain: true, dns: true, uri: true },
+      }),
+    },
+  );
 }
 
-const router = extension("envoy.filters.http.router", `${filterPackage}.http.router.v3.Router`);
+type TcpOptions = Pick<FilterOptions, "scope" | "label" | "cluster">;
 
-const grpcFilters: readonly Message[] = [
-  extension("envoy.filters.http.grpc_stats", `${filterPackage}.http.grpc_stats.v3.FilterConfig`, {
-    statsForAllMethods: true,
-  }),
-  extension("envoy.filters.http.grpc_http1_bridge", `${filterPackage}.http.grpc_http1_bridge.v3.Config`),
-];
+export function tcpFilter(context: FilterContext, options: TcpOptions): Message {
+  return extension(
+    "envoy.filters.network.tcp_proxy",
+    "envoy.extensions.filters.network.tcp_proxy.v3.TcpProxy",
+    {
+      ...sharedSettings(context, options),
+      cluster: options.cluster ?? "",
+    },
+  );
+}
+
+function sharedSettings({ logs }: FilterContext, { scope, label }: TcpOptions): Message {
+  // Envoy replaces colons in the statistics of clusters, but not in those of filters.
+  return { ...logs.ofFilter, statPrefix: scope + label.replaceAll(":", "_") };
+}
