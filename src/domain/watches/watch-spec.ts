@@ -1,11 +1,10 @@
 /**
  * Parses a watch definition from command-line or configuration parameters.
  *
- * Validation follows Consul's order and messages: common parameters first, then those of the type. Leftover parameters
- * are rejected. Source: https://developer.hashicorp.com/consul/docs/dynamic-app-config/watches; messages were checked
- * against Consul.
+ * Source: https://developer.hashicorp.com/consul/docs/dynamic-app-config/watches. The error messages and their
+ * precedence are Consul's.
  */
-import { ProconsulError } from "../../lib/errors.ts";
+import { DecodeError, ProconsulError } from "../../lib/errors.ts";
 import { parseGoDurationMs } from "../../lib/go/duration.ts";
 
 /** The target of a watch. "" means that a parameter is unset. */
@@ -64,167 +63,144 @@ export class WatchSpecError extends ProconsulError {
   readonly code = "watch-spec";
 }
 
-const defaultHttpTimeoutMs = 10_000;
+/** Parses the value of a parameter. Absent and `null` mean the zero value. */
+type Parser<Value> = (value: unknown, name: string) => Value;
 
-/** Parameters that have not been consumed yet. */
-class Remaining {
-  readonly #params: Map<string, unknown>;
+/** The parser of each field, and the parameter's name if it differs. The first invalid field is reported. */
+type Schema<Shape> = {
+  readonly [Field in keyof Shape]: readonly [parse: Parser<Shape[Field]>, name?: string];
+};
 
-  constructor(params: WatchParams) {
-    this.#params = new Map(Object.entries(params));
-  }
+const commonSchema = { datacenter: [text], token: [text], type: [watchType], handler_type: [text] } as const;
 
-  text(name: string): string {
-    const value = this.take(name) ?? "";
-    if (typeof value !== "string") throw new WatchSpecError(`Expecting ${name} to be a string`);
-    return value;
-  }
+const schemas: { readonly [Spec in WatchSpec as Spec["kind"]]: Schema<Omit<Spec, "kind">> } = {
+  agent_service: { serviceId: [text, "service_id"] },
+  checks: { stale: [flag], service: [text], state: [text], filter: [text] },
+  connect_leaf: { service: [text] },
+  connect_roots: {},
+  event: { name: [text] },
+  key: { stale: [flag], key: [subject] },
+  keyprefix: { stale: [flag], prefix: [subject] },
+  nodes: { stale: [flag], filter: [text] },
+  service: {
+    stale: [flag],
+    filter: [text],
+    service: [subject],
+    tags: [list, "tag"],
+    passingOnly: [flag, "passingonly"],
+  },
+  services: { stale: [flag], filter: [text] },
+};
 
-  flag(name: string): boolean {
-    const value = this.take(name) ?? false;
-    if (typeof value !== "boolean") throw new WatchSpecError(`Expecting ${name} to be a boolean`);
-    return value;
-  }
+const handlerParameter = "http_handler_config";
+const handlerSchema: Schema<HttpHandlerConfig> = {
+  url: [(value, name) => text(value, name) || fail("Requires 'path' to be set"), "path"],
+  method: [(value, name) => text(value, name) || "POST"],
+  timeoutMs: [timeoutMs, "timeout"],
+  headers: [headers, "header"],
+  tlsSkipVerify: [flag, "tls_skip_verify"],
+};
 
-  texts(name: string): readonly string[] {
-    const value = this.take(name) ?? [];
-    if (typeof value === "string") return [value];
-    if (!Array.isArray(value)) throw new WatchSpecError(`Expecting ${name} to be a string or []string`);
-    return value.map((item: unknown, at) => {
-      if (typeof item === "string") return item;
-      throw new WatchSpecError(`Index ${at} of ${name} expected to be string`);
-    });
-  }
-
-  take(name: string): unknown {
-    const value = this.#params.get(name);
-    this.#params.delete(name);
-    return value;
-  }
-
-  names(): readonly string[] {
-    return [...this.#params.keys()].sort();
-  }
-}
-
-/** Parses a watch. Parameters named in `exempt` are returned unparsed. Throws `WatchSpecError`. */
+/** Throws `WatchSpecError`, also for an unknown parameter that `exempt` does not name. */
 export function parseWatch(params: WatchParams, exempt: readonly string[] = []): Watch {
-  const rest = new Remaining(params);
-  const datacenter = rest.text("datacenter");
-  const token = rest.text("token");
-  const type = rest.text("type");
-  if (type === "") throw new WatchSpecError("Watch type must be specified");
-  const handlerType = rest.text("handler_type");
-  const httpHandler = handlerType === "http" ? parseHttpHandler(rest.take("http_handler_config")) : undefined;
-  const spec = parseSpec(type, rest);
-  const untouched: Record<string, unknown> = {};
-  for (const name of exempt) {
-    const value = rest.take(name);
-    if (value !== undefined) untouched[name] = value;
-  }
-  const bad = rest.names();
-  if (bad.length > 0) throw new WatchSpecError(`Invalid parameters: [${bad.join(" ")}]`);
-  return { spec, datacenter, token, httpHandler, exempt: untouched };
+  const { datacenter, token, type, handler_type: handlerType } = parseFields(commonSchema, params);
+  const httpHandler = handlerType === "http" ? parseHandler(params[handlerParameter]) : undefined;
+
+  if (!Object.hasOwn(schemas, type)) fail(`Unsupported watch type: ${type}`);
+  const schema: Schema<WatchParams> = schemas[type as WatchSpec["kind"]];
+  const spec = withCheckState({ kind: type, ...parseFields(schema, params) } as WatchSpec);
+
+  const known = [
+    ...Object.keys(commonSchema),
+    ...Object.entries(schema).map(([field, [, name]]) => name ?? field),
+  ];
+  if (httpHandler !== undefined) known.push(handlerParameter);
+  const others = Object.entries(params).filter(([name]) => !known.includes(name));
+  const invalid = others.map(([name]) => name).filter((name) => !exempt.includes(name));
+  if (invalid.length > 0) fail(`Invalid parameters: [${invalid.toSorted().join(" ")}]`);
+
+  const defined = others.filter(([, value]) => value !== undefined);
+  return { spec, datacenter, token, httpHandler, exempt: Object.fromEntries(defined) };
 }
 
-function needed(value: string, what: string): string {
-  if (value === "") throw new WatchSpecError(`Must specify a single ${what} to watch`);
-  return value;
+function parseFields<Shape>(schema: Schema<Shape>, params: WatchParams): Shape {
+  const fields = Object.entries(schema as Schema<WatchParams>);
+  return Object.fromEntries(
+    fields.map(([field, [parse, name = field]]) => [field, parse(params[name], name)]),
+  ) as Shape;
 }
 
-function parseSpec(type: string, rest: Remaining): WatchSpec {
-  switch (type) {
-    case "key":
-      return { kind: type, stale: rest.flag("stale"), key: needed(rest.text("key"), "key") };
-    case "keyprefix":
-      return { kind: type, stale: rest.flag("stale"), prefix: needed(rest.text("prefix"), "prefix") };
-    case "services":
-    case "nodes":
-      return { kind: type, stale: rest.flag("stale"), filter: rest.text("filter") };
-    case "service":
-      return {
-        kind: type,
-        stale: rest.flag("stale"),
-        filter: rest.text("filter"),
-        service: needed(rest.text("service"), "service"),
-        tags: rest.texts("tag"),
-        passingOnly: rest.flag("passingonly"),
-      };
-    case "checks":
-      return parseChecks(rest);
-    case "event":
-      return { kind: type, name: rest.text("name") };
-    case "connect_roots":
-      return { kind: type };
-    case "connect_leaf":
-      return { kind: type, service: rest.text("service") };
-    case "agent_service":
-      return { kind: type, serviceId: rest.text("service_id") };
-    default:
-      throw new WatchSpecError(`Unsupported watch type: ${type}`);
-  }
+/** Selects checks either by service or by state. */
+function withCheckState(spec: WatchSpec): WatchSpec {
+  if (spec.kind !== "checks") return spec;
+  if (spec.service === "") return { ...spec, state: spec.state || "any" };
+  return spec.state === "" ? spec : fail("Cannot specify service and state");
 }
 
-function parseChecks(rest: Remaining): WatchSpec {
-  const stale = rest.flag("stale");
-  const service = rest.text("service");
-  const state = rest.text("state");
-  const filter = rest.text("filter");
-  if (service !== "" && state !== "") throw new WatchSpecError("Cannot specify service and state");
-  return { kind: "checks", stale, filter, service, state: service === "" && state === "" ? "any" : state };
+function parseHandler(value: unknown): HttpHandlerConfig {
+  if (value === undefined) fail(`Handler type 'http' requires '${handlerParameter}' to be set`);
+  return withPrefix(`Failed to parse '${handlerParameter}'`, () => {
+    const lowered = mapEntries(value, handlerParameter).map(
+      ([name, one]) => [name.toLowerCase(), one] as const,
+    );
+    return parseFields(handlerSchema, Object.fromEntries(lowered));
+  });
 }
 
-function parseHttpHandler(value: unknown): HttpHandlerConfig {
-  if (value === undefined) {
-    throw new WatchSpecError("Handler type 'http' requires 'http_handler_config' to be set");
-  }
+function text(value: unknown, name: string): string {
+  const given = value ?? "";
+  return typeof given === "string" ? given : fail(`Expecting ${name} to be a string`);
+}
+
+function flag(value: unknown, name: string): boolean {
+  const given = value ?? false;
+  return typeof given === "boolean" ? given : fail(`Expecting ${name} to be a boolean`);
+}
+
+/** Accepts a single string too, since the decoding of files unwraps a list of one. */
+function list(value: unknown, name: string): readonly string[] {
+  const items = typeof value === "string" ? [value] : (value ?? []);
+  if (!Array.isArray(items)) fail(`Expecting ${name} to be a string or []string`);
+  return items.map((item: unknown, at) =>
+    typeof item === "string" ? item : fail(`Index ${at} of ${name} expected to be string`),
+  );
+}
+
+/** Accepts a list of one object too, which is how HCL decodes a block. */
+function mapEntries(value: unknown, name: string): readonly (readonly [string, unknown])[] {
+  const map: unknown = Array.isArray(value) && value.length === 1 ? value[0] : value;
+  if (typeof map !== "object" || map === null || Array.isArray(map)) fail(`Expecting ${name} to be a map`);
+  return Object.entries(map);
+}
+
+function watchType(value: unknown, name: string): string {
+  return text(value, name) || fail("Watch type must be specified");
+}
+
+function subject(value: unknown, name: string): string {
+  return text(value, name) || fail(`Must specify a single ${name} to watch`);
+}
+
+function timeoutMs(value: unknown, name: string): number {
+  const duration = text(value, name) || "10s";
+  return withPrefix("Failed to parse timeout", () => parseGoDurationMs(duration));
+}
+
+function headers(value: unknown, name: string): HttpHandlerConfig["headers"] {
+  return Object.fromEntries(
+    mapEntries(value ?? {}, name).map(([header, values]) => [header, list(values, header)]),
+  );
+}
+
+function withPrefix<Value>(prefix: string, parse: () => Value): Value {
   try {
-    return readHttpHandler(value);
+    return parse();
   } catch (error) {
-    if (!(error instanceof ProconsulError)) throw error;
-    throw new WatchSpecError(`Failed to parse 'http_handler_config': ${error.message}`);
+    if (error instanceof WatchSpecError || error instanceof DecodeError) fail(`${prefix}: ${error.message}`);
+    throw error;
   }
 }
 
-function readHttpHandler(value: unknown): HttpHandlerConfig {
-  const fields = new Remaining(lowerCased(toMap(value, "http_handler_config")));
-  const url = fields.text("path");
-  if (url === "") throw new WatchSpecError("Requires 'path' to be set");
-  const method = fields.text("method");
-  const timeout = fields.text("timeout");
-  return {
-    url,
-    method: method === "" ? "POST" : method,
-    timeoutMs: timeout === "" ? defaultHttpTimeoutMs : handlerTimeoutMs(timeout),
-    headers: readHeaders(fields.take("header") ?? {}),
-    tlsSkipVerify: fields.flag("tls_skip_verify"),
-  };
-}
-
-function handlerTimeoutMs(text: string): number {
-  try {
-    return parseGoDurationMs(text);
-  } catch (error) {
-    if (!(error instanceof ProconsulError)) throw error;
-    throw new WatchSpecError(`Failed to parse timeout: ${error.message}`);
-  }
-}
-
-/** A header may be a plain string, because file decoding unwraps single-element lists. */
-function readHeaders(value: unknown): Readonly<Record<string, readonly string[]>> {
-  const headers = toMap(value, "header");
-  const rest = new Remaining(headers);
-  return Object.fromEntries(Object.keys(headers).map((name) => [name, rest.texts(name)]));
-}
-
-function toMap(value: unknown, name: string): WatchParams {
-  const one: unknown = Array.isArray(value) && value.length === 1 ? value[0] : value;
-  if (typeof one !== "object" || one === null || Array.isArray(one)) {
-    throw new WatchSpecError(`Expecting ${name} to be a map`);
-  }
-  return one as WatchParams;
-}
-
-function lowerCased(map: WatchParams): WatchParams {
-  return Object.fromEntries(Object.entries(map).map(([name, value]) => [name.toLowerCase(), value]));
+function fail(message: string): never {
+  throw new WatchSpecError(message);
 }
