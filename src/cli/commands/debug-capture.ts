@@ -1,166 +1,155 @@
-/** Writes the files of `debug` as data arrives, under Consul's file names. */
+/**
+ * The data that `debug` captures, and its schedule.
+ *
+ * Source: Consul 1.16, whose tools read these file names and contents.
+ */
 import { agentMonitor, agentSelf } from "../../client/agent/agent.ts";
 import { agentHost, agentMetricsStream, agentProfile, agentWanMembers } from "../../client/agent/debug.ts";
 import { renderGoJson, toGoJson, type GoJson } from "../../client/go/go-json.ts";
-import type { HttpClient } from "../../client/http/http-client.ts";
+import { pause } from "../../lib/async/pause.ts";
+import type { ByteSource } from "../../lib/bytes/byte-stream.ts";
 import { ProconsulError } from "../../lib/errors.ts";
-import type { CliFiles } from "../host.ts";
+import type { CommandContext } from "../command.ts";
+import { Progress } from "../output/progress.ts";
+import type { DebugDirectory } from "./debug-directory.ts";
 import type { LoadView } from "./load/debug-views.ts";
 import { fetchLoad, type LoadDeps } from "./load/fetch.ts";
 
 /** Capture targets in display order. */
 export const targets = ["metrics", "logs", "pprof", "host", "agent", "members", "load"] as const;
 
-/** A capture target; `cluster` is the legacy name of `members`. */
-export type Target = (typeof targets)[number] | "cluster";
-
-export function isTarget(name: string): name is Target {
-  return name === "cluster" || targets.some((target) => target === name);
-}
-
-/** Maximum trace length, since traces grow quickly. */
+/** Traces grow quickly. */
 const traceSecondsMax = 30;
+const encoder = new TextEncoder();
 
-export interface CapturePlan {
-  readonly folder: string;
-  readonly capture: readonly Target[];
-  readonly loadViews: readonly LoadView[];
-  /** Total capture duration. */
-  readonly seconds: number;
+/** A "stream" is cut off when the time is up. A "timed" profile is awaited, since it arrives only when complete. */
+type Schedule = "once" | "interval" | "stream" | "timed";
+
+/** Sends a request. Resolves with `undefined` if the agent has no such data. */
+type Open = (signal: AbortSignal) => Promise<ByteSource | undefined>;
+
+export type Capture = readonly [target: (typeof targets)[number], when: Schedule, file: string, open: Open];
+
+/** Returns all captures. Failures are reported in this order. */
+export function captureTable(
+  deps: LoadDeps,
+  views: readonly LoadView[],
+  totalMs: number,
+): readonly Capture[] {
+  const { client } = deps;
+  const json = async (reply: Promise<unknown>): Promise<ByteSource> => jsonFile(toGoJson(await reply));
+  const logs: Open = async (signal) =>
+    logFile(await agentMonitor(client, { level: "TRACE", json: false, signal }));
+  const seconds = Math.floor(totalMs / 1_000);
+  const traceSeconds = Math.min(seconds, traceSecondsMax);
+
+  return [
+    ["host", "once", "host.json", () => json(agentHost(client))],
+    ["agent", "once", "agent.json", () => json(agentSelf(client))],
+    ["members", "once", "members.json", () => json(agentWanMembers(client))],
+    ...views.map((view): Capture => [
+      "load",
+      "interval",
+      view.file,
+      (signal) => json(fetchLoad(deps, view, signal)),
+    ]),
+    ["pprof", "interval", "heap.prof", (signal) => agentProfile(client, "heap", { signal })],
+    ["pprof", "interval", "goroutine.prof", (signal) => agentProfile(client, "goroutine", { signal })],
+    ["logs", "stream", "consul.log", logs],
+    ["metrics", "stream", "metrics.json", (signal) => agentMetricsStream(client, signal)],
+    ["pprof", "timed", "profile.prof", (signal) => agentProfile(client, "profile", { seconds, signal })],
+    [
+      "pprof",
+      "timed",
+      "trace.out",
+      (signal) => agentProfile(client, "trace", { seconds: traceSeconds, signal }),
+    ],
+  ];
 }
 
-/** Captures into one directory. Failures are returned as messages and do not stop other targets. */
-export class Capture {
-  readonly #client: HttpClient;
-  readonly #clock: LoadDeps["clock"];
-  readonly #files: CliFiles;
-  readonly #plan: CapturePlan;
-  readonly #names: string[] = [];
+interface CaptureRun {
+  readonly captures: readonly Capture[];
+  readonly directory: DebugDirectory;
+  readonly intervalMs: number;
+  readonly totalMs: number;
+  readonly interrupt: AbortSignal;
+}
 
-  constructor(deps: LoadDeps & { readonly files: CliFiles }, plan: CapturePlan) {
-    this.#client = deps.client;
-    this.#clock = deps.clock;
-    this.#files = deps.files;
-    this.#plan = plan;
-  }
+/** Runs the captures on their schedules, and prints their failures. None stops another capture. */
+export async function runCaptures(
+  { host, out, err }: Pick<CommandContext, "host" | "out" | "err">,
+  { captures, directory, intervalMs, totalMs, interrupt }: CaptureRun,
+): Promise<void> {
+  const { clock } = host;
+  const save = async (schedule: Schedule, signal: AbortSignal, folder = ""): Promise<readonly string[]> => {
+    const due = captures.filter(([, when]) => when === schedule);
+    const saving = due.map(async ([, , file, open]) => {
+      const body = await open(signal);
+      if (body === undefined) return;
+      await directory.write(folder + file, schedule === "interval" ? body : untilAborted(body, signal));
+    });
+    return (await Promise.all(saving.map((one) => one.then(() => [], failureMessage)))).flat();
+  };
 
-  /** Returns the files written so far, relative to the directory. */
-  names(): readonly string[] {
-    return this.#names;
-  }
+  for (const message of await save("once", interrupt)) err(`Static capture failed: ${message}`);
+  if (captures.every(([, when]) => when === "once")) return;
 
-  /** Captures static data. Returns error messages. */
-  async facts(): Promise<readonly string[]> {
-    const problems: string[] = [];
-    const keep = async (name: string, work: () => Promise<unknown>): Promise<void> => {
-      problems.push(...(await problemsOf(async () => this.writeJson(name, await work()))));
-    };
-    if (this.#wants("host")) await keep("host.json", () => agentHost(this.#client));
-    if (this.#wants("agent")) await keep("agent.json", () => agentSelf(this.#client));
-    if (this.#wants("members")) await keep("members.json", () => agentWanMembers(this.#client));
-    return problems;
-  }
+  using progress = new Progress(host);
+  progress.begin("Capturing", "time", totalMs);
+  const print = (event: string, count: number): void => {
+    const time = new Date(clock.wallMs()).toISOString().replace("T", " ").replace("Z", " +0000 UTC");
+    progress.beside(() => out(`==> ${event} ${time} (${count})`));
+  };
 
-  /** Captures load reports and point-in-time profiles into a subdirectory. Returns error messages. */
-  async interval(time: string, signal: AbortSignal): Promise<readonly string[]> {
-    const reports = this.#plan.loadViews.map((view) =>
-      problemsOf(async () => {
-        const report = await fetchLoad({ client: this.#client, clock: this.#clock }, view, signal);
-        await this.#files.makeDirectory(`${this.#plan.folder}/${time}`);
-        await this.writeJson(`${time}/${view.file}`, report);
-      }),
-    );
-    const problems = (await Promise.all(reports)).flat();
-    if (!this.#wants("pprof")) return problems;
-    const one = (name: string): Promise<readonly string[]> =>
-      problemsOf(async () => {
-        await this.#files.makeDirectory(`${this.#plan.folder}/${time}`);
-        const body = await agentProfile(this.#client, name, { signal });
-        if (body !== undefined) await this.#write(`${time}/${name}.prof`, body);
-      });
-    return [...problems, ...(await one("heap")), ...(await one("goroutine"))];
-  }
-
-  /**
-   * Streams logs and metrics until `end` aborts. Timed profiles yield no data until they finish, so only `stop` cancels
-   * them. Returns error messages.
-   */
-  async streams(end: AbortSignal, stop: AbortSignal): Promise<readonly string[]> {
-    const running: Promise<readonly string[]>[] = [];
-    const start = (work: () => Promise<void>): void => void running.push(problemsOf(work));
-    if (this.#wants("logs")) start(() => this.#logs(end));
-    if (this.#wants("metrics")) {
-      start(async () =>
-        this.#write("metrics.json", untilEnd(await agentMetricsStream(this.#client, end), end)),
-      );
+  const endMs = clock.monotonicMs() + totalMs;
+  const cutoff = new AbortController();
+  const saveIntervals = async (): Promise<readonly string[]> => {
+    const failures: string[] = [];
+    for (let count = 0, leftMs = Infinity; leftMs > intervalMs && !interrupt.aborted; count += 1) {
+      failures.push(...(await save("interval", interrupt, `${fileTime(clock.wallMs())}/`)));
+      print("Capture successful", count);
+      leftMs = endMs - clock.monotonicMs();
+      if (leftMs > 0) await pause(clock, Math.min(leftMs, intervalMs), interrupt);
     }
-    if (this.#wants("pprof")) {
-      start(() => this.#profile("profile", { file: "profile.prof", seconds: this.#plan.seconds, end: stop }));
-      const seconds = Math.min(traceSecondsMax, this.#plan.seconds);
-      start(() => this.#profile("trace", { file: "trace.out", seconds, end: stop }));
-    }
-    return (await Promise.all(running)).flat();
-  }
+    return failures;
+  };
 
-  /** Writes tab-indented JSON, as Consul does. */
-  async writeJson(name: string, value: unknown): Promise<void> {
-    const isOurs = name === "index.json" && typeof value === "object" && value !== null;
-    // In Consul the index is a struct, so its field order is kept. The other files are maps.
-    const json: GoJson = isOurs
-      ? new Map(Object.entries(value).map(([field, item]) => [field, toGoJson(item)]))
-      : toGoJson(value);
-    await this.#write(name, once(renderGoJson(json, "\t")));
-  }
-
-  #wants(target: Target): boolean {
-    const { capture } = this.#plan;
-    return capture.includes(target) || (target === "members" && capture.includes("cluster"));
-  }
-
-  async #logs(end: AbortSignal): Promise<void> {
-    const lines = await agentMonitor(this.#client, { level: "TRACE", json: false, signal: end });
-    const encoder = new TextEncoder();
-    async function* bytes(): AsyncGenerator<Uint8Array> {
-      for await (const line of lines) yield encoder.encode(`${line}\n`);
-    }
-    await this.#write("consul.log", untilEnd(bytes(), end));
-  }
-
-  async #profile(
-    name: string,
-    options: { readonly file: string; readonly seconds: number; readonly end: AbortSignal },
-  ): Promise<void> {
-    const { file, seconds, end } = options;
-    const body = await agentProfile(this.#client, name, { seconds, signal: end });
-    // Traces come from Go's scheduler, so not every agent has them.
-    if (body !== undefined) await this.#write(file, untilEnd(body, end));
-  }
-
-  async #write(name: string, chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    this.#names.push(name);
-    await this.#files.write(`${this.#plan.folder}/${name}`, chunks);
+  print("Beginning capture interval", 0);
+  const [ofIntervals, ofStreams, ofProfiles] = await Promise.all([
+    saveIntervals().finally(() => cutoff.abort()),
+    save("stream", AbortSignal.any([interrupt, cutoff.signal])),
+    save("timed", interrupt),
+  ]);
+  const stopped = interrupt.aborted ? ["stopping collection due to shutdown signal"] : [];
+  for (const message of [...ofIntervals, ...stopped, ...ofStreams, ...ofProfiles]) {
+    progress.beside(() => err(`==> Error encountered during collection: ${message}`));
   }
 }
 
-async function* once(text: string): AsyncGenerator<Uint8Array> {
-  yield new TextEncoder().encode(text);
+/** Returns a time for a file name. It has no colons, since tar would see a host name. */
+export function fileTime(wallMs: number): string {
+  return `${new Date(wallMs).toISOString().slice(0, 19).replaceAll(":", "-")}Z`;
 }
 
-/** Yields the stream, treating an error after `end` aborts as its normal end. */
-async function* untilEnd(chunks: AsyncIterable<Uint8Array>, end: AbortSignal): AsyncGenerator<Uint8Array> {
+export function jsonFile(value: GoJson): ByteSource {
+  return [encoder.encode(renderGoJson(value, "\t"))];
+}
+
+/** Returns the message of a failure from outside. Rethrows a bug. */
+export function failureMessage(error: unknown): string {
+  if (!(error instanceof ProconsulError)) throw error;
+  return error.message;
+}
+
+async function* logFile(lines: AsyncIterable<string>): AsyncGenerator<Uint8Array> {
+  for await (const line of lines) yield encoder.encode(`${line}\n`);
+}
+
+/** Treats the failure of a body that we have cut off as its end. */
+async function* untilAborted(body: ByteSource, signal: AbortSignal): AsyncGenerator<Uint8Array> {
   try {
-    yield* chunks;
+    yield* body;
   } catch (error) {
-    if (!(error instanceof ProconsulError) || !end.aborted) throw error;
-  }
-}
-
-async function problemsOf(work: () => Promise<void>): Promise<readonly string[]> {
-  try {
-    await work();
-    return [];
-  } catch (error) {
-    if (!(error instanceof ProconsulError)) throw error;
-    return [error.message];
+    if (!signal.aborted || !(error instanceof ProconsulError)) throw error;
   }
 }
