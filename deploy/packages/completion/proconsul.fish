@@ -1,7 +1,7 @@
-function __complete_proconsul
-    set -lx COMP_LINE (commandline -cp)
-    test -z (commandline -ct)
-    and set COMP_LINE "$COMP_LINE "
-    /usr/bin/proconsul
+# Asks the program for the words that may stand at the cursor.
+function __proconsul_candidates
+    set --local --export COMP_LINE (commandline --current-process --cut-at-cursor | string trim --left)
+    '/usr/bin/proconsul'
 end
-complete -f -c proconsul -a "(__complete_proconsul)"
+
+complete -f -c proconsul -a '(__proconsul_candidates)'

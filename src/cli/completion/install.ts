@@ -1,150 +1,124 @@
 /**
  * Installs and uninstalls shell completion.
  *
- * bash and zsh get a line appended to their startup file; fish gets its own file. Only shells that the user has
- * configured are touched. Running shells are unaffected.
+ * Source: Consul 1.16, for the lines in startup files and the error messages.
  */
+import { byteString, bytesOf, utf8ByteString, type ByteString } from "../../lib/bytes/byte-string.ts";
 import { FileError } from "../../lib/errors/file-error.ts";
 import type { CliHost } from "../host.ts";
 
-/** Completion installer for one shell. */
-interface Shell {
-  /** The file that is changed. */
-  readonly path: string;
-  readonly isInstalled: () => Promise<boolean>;
-  readonly install: () => Promise<void>;
-  readonly uninstall: () => Promise<void>;
-}
-
 const bashFiles = [".bashrc", ".bash_profile", ".bash_login", ".profile"];
-/** zsh emulates bash's `complete` through its own completion system, which is not loaded by default. */
+/** Enables bash's `complete` in zsh. An uninstall leaves these lines, since other entries may need them. */
 const zshSetup = [
   "(( $+functions[compdef] )) || { autoload -U compinit && compinit -i }",
   "autoload -U +X bashcompinit && bashcompinit",
 ];
-const encoder = new TextEncoder();
 
-/** Quotes `text` as one POSIX shell word. */
-function shellWord(text: string): string {
-  return /^[\w@%+=:,./-]+$/u.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
+/** A line in a startup file, or, without `line`, fish's whole script. */
+interface Entry {
+  readonly path: string;
+  /** Must never change, or the entries of earlier installs are not found. */
+  readonly line?: string;
+  readonly setup?: readonly string[];
 }
 
-/** Installs or uninstalls. Returns the exit code. */
+/** Changes every configured shell, even if one fails. Returns the exit code. */
 export async function changeCompletion(
   host: CliHost,
-  wanted: { readonly install: boolean; readonly uninstall: boolean },
+  { install, uninstall }: { readonly install: boolean; readonly uninstall: boolean },
 ): Promise<number> {
   const fail = (text: string): number => {
     host.stderr.write(`Error executing CLI: ${text}\n`);
     return 1;
   };
-  if (wanted.install && wanted.uninstall) {
+  if (install && uninstall) {
     return fail("Either the autocomplete install or uninstall flag may be specified, but not both.");
   }
-  const shells = await findShells(host);
-  if (shells.length === 0) {
-    return fail(`Did not find any shells to ${wanted.install ? "install" : "uninstall"}`);
-  }
+  const entries = await findEntries(host);
+  if (entries.length === 0) return fail(`Did not find any shells to ${install ? "install" : "uninstall"}`);
+
   const problems: string[] = [];
-  for (const shell of shells) {
-    const problem = await changeShell(shell, wanted.install);
-    if (problem !== undefined) problems.push(problem);
+  for (const entry of entries) {
+    try {
+      const hasChanged = await changeEntry(host, entry, install);
+      if (!hasChanged) problems.push(`${install ? "already" : "not"} installed in ${entry.path}`);
+    } catch (error) {
+      if (!(error instanceof FileError)) throw error;
+      problems.push(error.message);
+    }
   }
   return problems.length === 0 ? 0 : fail(problems.join("; "));
 }
 
-async function changeShell(shell: Shell, install: boolean): Promise<string | undefined> {
-  try {
-    const isInstalled = await shell.isInstalled();
-    if (install && isInstalled) return `already installed in ${shell.path}`;
-    if (!install && !isInstalled) return `not installed in ${shell.path}`;
-    await (install ? shell.install() : shell.uninstall());
-    return undefined;
-  } catch (error) {
-    if (!(error instanceof FileError)) throw error;
-    return error.message;
-  }
-}
-
-async function findShells(host: CliHost): Promise<readonly Shell[]> {
-  const home = host.env["HOME"] ?? "";
+/** Returns an entry for each of bash, zsh and fish that the user has configured. */
+async function findEntries({ env, files, programName, programPath }: CliHost): Promise<readonly Entry[]> {
+  const home = env["HOME"] ?? "";
   if (home === "") return [];
-  const { files, programName: name, programPath } = host;
-  // Quoted twice: the shell evaluates this word again as a command line.
-  const program = shellWord(shellWord(programPath));
-  const shells: Shell[] = [];
-  for (const file of bashFiles) {
-    const path = `${home}/${file}`;
-    if (!(await files.exists(path))) continue;
-    shells.push(startupFile(host, { path, line: `complete -C ${program} ${name}`, setup: [] }));
-    break;
+  // The shell evaluates the argument of -C again, as a command line.
+  const command = `-C ${quoteWord(quoteWord(programPath))} ${programName}`;
+  const entries: Entry[] = [];
+
+  for (const path of bashFiles.map((name) => `${home}/${name}`)) {
+    if (entries.length === 0 && (await files.exists(path))) {
+      entries.push({ path, line: `complete ${command}` });
+    }
   }
-  const zshPath = `${home}/.zshrc`;
-  if (await files.exists(zshPath)) {
-    const line = `complete -o nospace -C ${program} ${name}`;
-    shells.push(startupFile(host, { path: zshPath, line, setup: zshSetup }));
-  }
-  const configured = host.env["XDG_CONFIG_HOME"] ?? "";
-  const fishFolder = `${configured === "" ? `${home}/.config` : configured}/fish`;
-  if (await files.exists(fishFolder)) shells.push(fish(host, fishFolder));
-  return shells;
+
+  const zsh = { path: `${home}/.zshrc`, line: `complete -o nospace ${command}`, setup: zshSetup };
+  if (await files.exists(zsh.path)) entries.push(zsh);
+
+  const fish = `${env["XDG_CONFIG_HOME"] || `${home}/.config`}/fish`;
+  if (await files.exists(fish)) entries.push({ path: `${fish}/completions/${programName}.fish` });
+  return entries;
 }
 
-function startupFile(
-  { files }: CliHost,
-  change: { readonly path: string; readonly line: string; readonly setup: readonly string[] },
-): Shell {
-  const { path, setup } = change;
-  const line = fromBytes(encoder.encode(change.line));
-  const lines = async (): Promise<readonly string[]> => fromBytes(await files.read(path)).split("\n");
-  return {
-    path,
-    isInstalled: async () => (await lines()).includes(line),
-    install: async () => {
-      const there = await lines();
-      const missing = setup.filter((one) => !there.includes(one));
-      await files.append(path, `\n${[...missing, change.line].join("\n")}\n`);
-    },
-    uninstall: async () => {
-      const remaining = (await lines()).filter((one) => one !== line);
-      await files.write(path, once(toBytes(remaining.join("\n"))));
-    },
-  };
+/** Returns false if the entry is already as wanted. */
+async function changeEntry(
+  host: CliHost,
+  { path, line, setup = [] }: Entry,
+  install: boolean,
+): Promise<boolean> {
+  const { files } = host;
+  if (line === undefined) {
+    if ((await files.exists(path)) === install) return false;
+    if (install) {
+      await files.makeDirectory(path.slice(0, path.lastIndexOf("/")));
+      await files.write(path, chunksOf(utf8ByteString(fishScript(host))));
+    } else {
+      await files.remove(path);
+    }
+    return true;
+  }
+
+  // Works on bytes, since a startup file may have any encoding.
+  const lines = byteString(await files.read(path)).split("\n");
+  const has = (text: string): boolean => lines.includes(utf8ByteString(text));
+  if (has(line) === install) return false;
+  if (install) {
+    await files.append(path, ["", ...setup.filter((one) => !has(one)), line, ""].join("\n"));
+  } else {
+    const kept = lines.filter((one) => one !== utf8ByteString(line));
+    await files.write(path, chunksOf(kept.join("\n") as ByteString));
+  }
+  return true;
 }
 
-/** Installs a fish function that passes the line up to the cursor. A trailing space starts a new word. */
-function fish({ files, programName: name, programPath }: CliHost, folder: string): Shell {
-  // Inside single quotes, fish treats a backslash as an escape before a quote or backslash.
-  const program = `'${programPath.replace(/[\\']/gu, "\\$&")}'`;
-  const path = `${folder}/completions/${name}.fish`;
-  const script = `function __complete_${name}
-    set -lx COMP_LINE (commandline -cp)
-    test -z (commandline -ct)
-    and set COMP_LINE "$COMP_LINE "
-    ${program}
+function fishScript({ programName, programPath }: CliHost): string {
+  return `# Asks the program for the words that may stand at the cursor.
+function __${programName}_candidates
+    set --local --export COMP_LINE (commandline --current-process --cut-at-cursor | string trim --left)
+    '${programPath.replaceAll(/['\\]/gu, "\\$&")}'
 end
-complete -f -c ${name} -a "(__complete_${name})"
+
+complete -f -c ${programName} -a '(__${programName}_candidates)'
 `;
-  return {
-    path,
-    isInstalled: () => files.exists(path),
-    install: async () => {
-      await files.makeDirectory(`${folder}/completions`);
-      await files.write(path, once(encoder.encode(script)));
-    },
-    uninstall: () => files.remove(path),
-  };
 }
 
-async function* once(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
-  yield bytes;
+/** Differs from `shellWord` for control characters, which earlier installs did not escape. */
+function quoteWord(word: string): string {
+  return /^[\w@%+=:,./-]+$/u.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`;
 }
 
-/** Decodes one code unit per byte, so a startup file in any encoding round-trips unchanged. */
-function fromBytes(bytes: Uint8Array): string {
-  return Array.from(bytes, (byte) => String.fromCharCode(byte)).join("");
-}
-
-function toBytes(text: string): Uint8Array {
-  return Uint8Array.from(text, (char) => char.charCodeAt(0));
+async function* chunksOf(content: ByteString): AsyncGenerator<Uint8Array> {
+  yield bytesOf(content);
 }
