@@ -4,7 +4,7 @@ import { Cluster, type Member } from "../support/cluster.ts";
 import { totalCpuMeter } from "../support/meters.ts";
 
 /** Costs by their units. */
-export type Costs = Readonly<Record<string, number>>;
+type Costs = Readonly<Record<string, number>>;
 
 export interface Feature {
   readonly name: string;
