@@ -72,7 +72,7 @@ export class Site implements AsyncDisposable {
     writeFileSync(this.#path(`${name}.jwt`), this.#issuer.issue({ iat: exp - 3600, exp }));
   }
 
-  /** Follows "Enrol again" in docs/secure/auto-config.md. The intro token has expired afterwards. */
+  /** Follows "Enrol again" in docs/secure/tls.md. The intro token has expired afterwards. */
   async enrolAgain(name: Node): Promise<void> {
     this.issueIntroToken(name);
     await this.agents[name].end("SIGKILL");
