@@ -33,6 +33,6 @@ test.each([
 });
 
 test("the manual explains each runtime setting", () => {
-  const page = readFileSync(join(root, "docs/reference/runtime.md"), "utf8");
+  const page = readFileSync(join(root, "docs/operate/agent.md"), "utf8");
   expect(assignments.filter((assignment) => !page.includes(`| \`${assignment}\` |`))).toEqual([]);
 });

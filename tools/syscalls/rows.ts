@@ -52,7 +52,7 @@ export const explanations: readonly Explanation[] = [
     rows: ["vfork,clone,clone3:EAGAIN", "vfork,clone,clone3:ENOMEM"],
     problem: /exited with SIGABRT \(panic.*abort\(\) called/u,
     isJitOnly: true,
-    reason: "The runtime aborts if it cannot start a helper thread again. See docs/reference/runtime.md.",
+    reason: "The runtime aborts if it cannot start a helper thread again. See docs/operate/agent.md.",
   },
 ];
 
