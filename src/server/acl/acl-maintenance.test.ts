@@ -8,7 +8,7 @@ import { getSystemMetadata } from "../../state/cluster/system-metadata.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
 import { anonymousId } from "../../domain/well-known-names.ts";
 import { recordCases } from "../../lib/testing/recorded.ts";
-import { silentLog } from "../../lib/log.ts";
+import { listeningLog } from "../../lib/testing/listening-log.ts";
 import { settled } from "../../lib/testing/manual-clock.ts";
 import { rejection } from "../../lib/testing/rejection.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
@@ -72,7 +72,7 @@ test("built-in policies and tokens are recreated after restoring a snapshot with
   expect(aclTokens.get(world.store, short.AccessorID)).toBeUndefined();
 });
 
-test("the next reload writes the initial token that a start failed to write", async () => {
+test("the next reload writes the initial token that a start failed to write, and logs no error", async () => {
   const { context, store } = await AclWorld.open();
   const secret = "cccccccc-0000-4000-8000-000000000000";
   let isFailing = true;
@@ -81,9 +81,10 @@ test("the next reload writes the initial token that a start failed to write", as
   const consensus = Object.create(context.consensus, {
     propose: { value: propose },
   }) as typeof context.consensus;
+  const levels: string[] = [];
   const maintenance = new AclMaintenance({
     context: { ...context, consensus },
-    log: silentLog,
+    log: listeningLog((level) => levels.push(level)),
     initialManagement: () => secret,
   });
   expect(await rejection(maintenance.start())).toThrow("timed out");
@@ -92,6 +93,7 @@ test("the next reload writes the initial token that a start failed to write", as
   maintenance.initialTokenChanged();
   await settled();
   expect(aclTokens.byAlias(store, secret)?.Description).toBe("Initial Management Token");
+  expect(levels).toEqual(["info"]);
 });
 
 test("seeded terms give the recorded log entries and messages", async () => {
@@ -101,7 +103,7 @@ test("seeded terms give the recorded log entries and messages", async () => {
     308 entry of type 17
     112 entry of type 18
     291 entry of type 19
-    11 error: failed to create the initial management token
+    5 error: failed to create the initial management token
     270 info: Created ACL _ policy
     156 info: Created ACL anonymous token from configuration
     271 info: Created ACL token from configuration
@@ -114,8 +116,8 @@ test("seeded terms give the recorded log entries and messages", async () => {
     200 seed
     470 start
     239 stop
-    122 warn: Configuring a non-UUID management token is deprecated
+    123 warn: Configuring a non-UUID management token is deprecated
     14 warn: closed the ACL bootstrap, because this datacenter's ACLs come from another
-    b8b1fbac5ffed237"
+    e37697c591d2f970"
   `);
 });

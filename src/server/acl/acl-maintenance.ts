@@ -6,6 +6,7 @@ import { anonymousId } from "../../domain/well-known-names.ts";
 import { aclWrites, proposeAcl } from "../../fsm/acl/acl-writes.ts";
 import { propose } from "../../fsm/propose.ts";
 import { systemMetadataCommand } from "../../fsm/system-commands.ts";
+import { Semaphore } from "../../lib/async/semaphore.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import { aclPolicies, aclTokens, bootstrapIndex, findTokenBySecret } from "../../state/acl/tables.ts";
@@ -34,8 +35,8 @@ export interface AclMaintenanceDeps {
 export class AclMaintenance {
   readonly #deps: AclMaintenanceDeps;
   readonly #reaper: TokenReaper | undefined;
-  /** Last queued write of the initial token. Two at once could give one secret two tokens. */
-  #initialWrite = Promise.resolve();
+  /** Two writes of the initial token at once could give one secret two tokens. */
+  readonly #initialWrites = new Semaphore(1);
   /** Counts stops, so that a `start` notices one that came while it waited. */
   #generation = 0;
   #followsReloads = false;
@@ -61,9 +62,7 @@ export class AclMaintenance {
       await closeReplicatedBootstrap(context, log);
       await writeBuiltInPolicies(this.#deps);
       if (isCurrent()) this.#followsReloads = true;
-      const write = (): Promise<void> => writeInitialToken(this.#deps);
-      this.#initialWrite = this.#initialWrite.then(write, write);
-      await this.#initialWrite;
+      await this.#initialWrites.run(() => writeInitialToken(this.#deps));
       await writeAnonymousToken(this.#deps);
     }
     if (isCurrent()) copy?.start();
@@ -80,16 +79,11 @@ export class AclMaintenance {
   /** Creates the initial management token of a reloaded configuration, on the primary's leader. Logs a failure. */
   initialTokenChanged(): void {
     if (!this.#followsReloads) return;
-    const write = (): Promise<void> => writeInitialToken(this.#deps);
-    const report = (error: unknown): void =>
-      this.#deps.log.error("failed to create the initial management token", { error: messageOf(error) });
-    // Only the write of `start` rejects. The last of the queued reloads repeats it.
-    const recover = async (error: unknown): Promise<void> => {
-      report(error);
-      if (this.#initialWrite === queued) await write();
-    };
-    const queued = this.#initialWrite.then(write, recover).catch(report);
-    this.#initialWrite = queued;
+    this.#initialWrites
+      .run(() => writeInitialToken(this.#deps))
+      .catch((error: unknown) =>
+        this.#deps.log.error("failed to create the initial management token", { error: messageOf(error) }),
+      );
   }
 
   stop(): void {
