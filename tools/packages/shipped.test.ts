@@ -39,7 +39,7 @@ test("a package without a license file still gets its notices and terms", () => 
   expect(sectionOf("@bufbuild/protobuf")).toMatch(/Buf Technologies.*Google Inc.*in binary form/su);
 }, 120_000);
 
-test("no source is under the MPL, as NOTICE says", () => {
+test("no source is marked as under the MPL", () => {
   const marked = filesBelow(root, "src").filter((path) =>
     readFileSync(join(root, path), "utf8").startsWith("// SPDX-License-Identifier: MPL"),
   );
