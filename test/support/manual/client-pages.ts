@@ -1,12 +1,12 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
-const pages = ["client.md", "client-coordination.md", "client-services.md"];
+const pages = ["client.md", "client-coordination.md", "application.md"];
 
-/** Returns the text of all pages on the TypeScript client, without the headings that only point to another page. */
+/** Returns the text of all pages on the TypeScript client, without `shop.ts`, which `test/examples` runs. */
 export function clientManual(): string {
   return pages
     .map((page) => readFileSync(join(import.meta.dirname, "../../../docs/build", page), "utf8"))
     .join("\n")
-    .replaceAll(/^#+ .+\n\nSee \[.+\)\.$/gmu, "");
+    .replace(/```ts\n\/\/ A whole application[^]*?```/u, "");
 }
