@@ -1,4 +1,4 @@
-/** The tables of invitations and their uses. See docs/internals/joining.md. */
+/** The tables of invitations and their uses. See docs/internals/cluster-id.md. */
 import type { SlicedWork } from "../../lib/async/sliced-work.ts";
 import { shellWord } from "../../lib/text/shell-word.ts";
 import { features } from "../../wire/gossip/features.ts";
