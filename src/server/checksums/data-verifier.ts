@@ -4,7 +4,7 @@
  *
  * Every server asks every peer at an interval, so that a mismatch shows on both sides, and also without a leader. The
  * replies carry the log's checksums and those of the last `operator verify`.
- * Design: docs/internals/checksums.md.
+ * Design: docs/internals/log-store.md.
  */
 import { chainsOf } from "../../domain/checksums/compare-logs.ts";
 import type { LogChecksum } from "../../domain/checksums/log-checksums.ts";

@@ -1,4 +1,4 @@
-/** The keys and values of a datacenter in etcd. This is a stored format: see docs/internals/etcd.md. */
+/** The keys and values of a datacenter in etcd. This is a stored format: see docs/internals/log-store.md. */
 import type { ConsensusServer } from "../../ports/consensus.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { protoBytes, protoString, protoUint } from "../protobuf/fields.ts";
