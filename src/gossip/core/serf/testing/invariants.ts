@@ -1,4 +1,4 @@
-/** Invariants of the serf core that hold between calls, numbered as in docs/internals/serf.md. */
+/** Invariants of the serf core that hold between calls, numbered as in docs/internals/gossip.md. */
 import type { Serf } from "../serf.ts";
 
 const metaBytesMax = 512;
