@@ -1,4 +1,4 @@
-/** Storage of the changes of config entries, instances, nodes and leaders. See docs/internals/activity.md. */
+/** Storage of the changes of config entries, instances, nodes and leaders. See docs/internals/state-machine.md. */
 import type { ActivityEntry } from "../../wire/structs/activity/records.ts";
 import { Cell } from "../store/cell.ts";
 import { HistoryLog } from "../store/history-log.ts";

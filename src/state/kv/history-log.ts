@@ -5,7 +5,7 @@
  * much as the write. The limits are applied by `retained`: on each read, and by a compaction whenever the list has
  * doubled. The changes of queue items and counters are transient: they have a budget of their own, and so displace no
  * others. So do the listed changes, which earlier releases lack: nothing about the other changes may depend on them.
- * See docs/internals/key-history.md.
+ * See docs/internals/state-machine.md.
  */
 import { listedChangesMax } from "../../domain/kv-history-defaults.ts";
 import { completeWork, type SlicedWork } from "../../lib/async/sliced-work.ts";

@@ -2,7 +2,7 @@
  * The two logs that complete the key history for reads at an earlier index.
  *
  * The history has gaps that it does not record, and omits changes of a lock or a TTL. These logs are each server's own:
- * no snapshot holds them, and no command's outcome depends on them. See docs/internals/key-history.md.
+ * no snapshot holds them, and no command's outcome depends on them. See docs/internals/state-machine.md.
  */
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import type { KeyChange } from "../../wire/kv/history.ts";

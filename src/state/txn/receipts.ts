@@ -2,7 +2,7 @@
  * Receipts of the writes that had an idempotency key.
  *
  * Only the leader reads them, before it proposes. They never decide the effect of a command, so a server that keeps
- * none applies the same log to the same data. docs/internals/receipts.md has the invariants.
+ * none applies the same log to the same data. docs/internals/state-machine.md has the invariants.
  */
 import type { SlicedWork } from "../../lib/async/sliced-work.ts";
 import {
