@@ -1,4 +1,4 @@
-/** The table of drains and weight overrides. See docs/internals/overrides.md. */
+/** The table of drains and weight overrides. See docs/internals/registry.md. */
 import { destinationOf, findEffective } from "../../domain/overrides/effective.ts";
 import { features } from "../../wire/gossip/features.ts";
 import { StoredOverride, type OverrideTarget, type StoredSetting } from "../../wire/overrides/structs.ts";
