@@ -8,7 +8,7 @@ import { propose } from "../../fsm/propose.ts";
 import { systemMetadataCommand } from "../../fsm/system-commands.ts";
 import { Semaphore } from "../../lib/async/semaphore.ts";
 import { messageOf } from "../../lib/errors.ts";
-import type { Log } from "../../lib/log.ts";
+import type { Log, LogFields } from "../../lib/log.ts";
 import { aclPolicies, aclTokens, bootstrapIndex, findTokenBySecret } from "../../state/acl/tables.ts";
 import { exactOfMs } from "../../wire/schema/time.ts";
 import { AclPolicy, AclToken } from "../../wire/structs/acl.ts";
@@ -32,11 +32,66 @@ export interface AclMaintenanceDeps {
   readonly copy?: Pick<AclReplicator, "start" | "stop">;
 }
 
+/** Proposes its row, or returns `undefined` if the store has it already. */
+type RequiredRow = (
+  deps: AclMaintenanceDeps,
+) => { readonly write: Promise<unknown>; readonly name: string; readonly fields?: LogFields } | undefined;
+
+/** Its write also closes an open bootstrap. */
+const initialToken: RequiredRow = ({ context, log, initialManagement }) => {
+  const { store, consensus } = context;
+  const SecretID = initialManagement();
+  if (SecretID === "") return undefined;
+  if (!isUuid(SecretID)) log.warn("Configuring a non-UUID management token is deprecated");
+  if (findTokenBySecret(store, SecretID) !== undefined) return undefined;
+
+  const AccessorID = freshId(context, (id) => isInUse(store, id));
+  const Token = managementToken(context, { AccessorID, SecretID, Description: "Initial Management Token" });
+  const write =
+    store.maxIndex(bootstrapIndex) === 0
+      ? proposeAcl(consensus, aclWrites.bootstrap, { Token })
+      : proposeAcl(consensus, aclWrites.setTokens, { Tokens: [Token] });
+  return { write, name: "token from configuration", fields: { description: Token.Description } };
+};
+
+/** The rows of a primary datacenter, in the order of their log entries. */
+const requiredRows: readonly RequiredRow[] = [
+  // A built-in policy must have its rules. A user's name and description stay.
+  ...builtInPolicies.map(({ id, name, description, rules }): RequiredRow => ({ context }) => {
+    const stored = aclPolicies.get(context.store, id);
+    if (stored?.Rules === rules) return undefined;
+
+    const { Name, Description } = stored ?? { Name: name, Description: description };
+    const policy = AclPolicy.make({ ID: id, Name, Description, Rules: rules });
+    const Policies = [{ ...policy, Hash: policyHash(policy) }];
+    return {
+      write: proposeAcl(context.consensus, aclWrites.setPolicies, { Policies }),
+      name: `'${Name}' policy`,
+    };
+  }),
+  initialToken,
+  ({ context: { store, clock, consensus } }) => {
+    if (aclTokens.byAlias(store, anonymousSecret) !== undefined) return undefined;
+
+    const token = AclToken.make({
+      AccessorID: anonymousId,
+      SecretID: anonymousSecret,
+      Description: "Anonymous Token",
+      CreateTime: exactOfMs(clock.wallMs()),
+    });
+    const Tokens = [{ ...token, Hash: tokenHash(token) }];
+    return {
+      write: proposeAcl(consensus, aclWrites.setTokens, { Tokens }),
+      name: "anonymous token from configuration",
+    };
+  },
+];
+
 export class AclMaintenance {
   readonly #deps: AclMaintenanceDeps;
   readonly #reaper: TokenReaper | undefined;
   /** Two writes of the initial token at once could give one secret two tokens. */
-  readonly #initialWrites = new Semaphore(1);
+  readonly #writes = new Semaphore(1);
   /** Counts stops, so that a `start` notices one that came while it waited. */
   #generation = 0;
   #followsReloads = false;
@@ -60,10 +115,10 @@ export class AclMaintenance {
     // promotion.ts recognizes a primary's log by the order of these entries.
     if (isPrimary(context)) {
       await closeReplicatedBootstrap(context, log);
-      await writeBuiltInPolicies(this.#deps);
-      if (isCurrent()) this.#followsReloads = true;
-      await this.#initialWrites.run(() => writeInitialToken(this.#deps));
-      await writeAnonymousToken(this.#deps);
+      for (const row of requiredRows) {
+        if (row === initialToken && isCurrent()) this.#followsReloads = true;
+        await this.#ensure(row);
+      }
     }
     if (isCurrent()) copy?.start();
 
@@ -79,11 +134,9 @@ export class AclMaintenance {
   /** Creates the initial management token of a reloaded configuration, on the primary's leader. Logs a failure. */
   initialTokenChanged(): void {
     if (!this.#followsReloads) return;
-    this.#initialWrites
-      .run(() => writeInitialToken(this.#deps))
-      .catch((error: unknown) =>
-        this.#deps.log.error("failed to create the initial management token", { error: messageOf(error) }),
-      );
+    this.#ensure(initialToken).catch((error: unknown) =>
+      this.#deps.log.error("failed to create the initial management token", { error: messageOf(error) }),
+    );
   }
 
   stop(): void {
@@ -92,50 +145,13 @@ export class AclMaintenance {
     this.#reaper?.stop();
     this.#deps.copy?.stop();
   }
-}
 
-/** Writes those that are missing or have other rules. A user's name and description stay. */
-async function writeBuiltInPolicies({ context, log }: AclMaintenanceDeps): Promise<void> {
-  for (const { id, name, description, rules } of builtInPolicies) {
-    const stored = aclPolicies.get(context.store, id);
-    if (stored?.Rules === rules) continue;
-
-    const { Name, Description } = stored ?? { Name: name, Description: description };
-    const policy = AclPolicy.make({ ID: id, Name, Description, Rules: rules });
-    const Policies = [{ ...policy, Hash: policyHash(policy) }];
-    unlessRefused(await proposeAcl(context.consensus, aclWrites.setPolicies, { Policies }));
-    log.info(`Created ACL '${Name}' policy`);
+  #ensure(row: RequiredRow): Promise<void> {
+    return this.#writes.run(async () => {
+      const repair = row(this.#deps);
+      if (repair === undefined) return;
+      unlessRefused(await repair.write);
+      this.#deps.log.info(`Created ACL ${repair.name}`, repair.fields);
+    });
   }
-}
-
-/** Writes the configured token if it is missing, which also closes an open bootstrap. */
-async function writeInitialToken({ context, log, initialManagement }: AclMaintenanceDeps): Promise<void> {
-  const { store, consensus } = context;
-  const SecretID = initialManagement();
-  if (SecretID === "") return;
-  if (!isUuid(SecretID)) log.warn("Configuring a non-UUID management token is deprecated");
-  if (findTokenBySecret(store, SecretID) !== undefined) return;
-
-  const AccessorID = freshId(context, (id) => isInUse(store, id));
-  const Token = managementToken(context, { AccessorID, SecretID, Description: "Initial Management Token" });
-  const write =
-    store.maxIndex(bootstrapIndex) === 0
-      ? proposeAcl(consensus, aclWrites.bootstrap, { Token })
-      : proposeAcl(consensus, aclWrites.setTokens, { Tokens: [Token] });
-  unlessRefused(await write);
-  log.info("Created ACL token from configuration", { description: Token.Description });
-}
-
-async function writeAnonymousToken({ context, log }: AclMaintenanceDeps): Promise<void> {
-  if (aclTokens.byAlias(context.store, anonymousSecret) !== undefined) return;
-
-  const token = AclToken.make({
-    AccessorID: anonymousId,
-    SecretID: anonymousSecret,
-    Description: "Anonymous Token",
-    CreateTime: exactOfMs(context.clock.wallMs()),
-  });
-  const Tokens = [{ ...token, Hash: tokenHash(token) }];
-  unlessRefused(await proposeAcl(context.consensus, aclWrites.setTokens, { Tokens }));
-  log.info("Created ACL anonymous token from configuration");
 }
