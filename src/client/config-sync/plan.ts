@@ -51,7 +51,10 @@ export function ownershipProblem(object: SyncObject, owner: string): string | un
 function compare(wanted: SyncObject, live: LiveObject | undefined): PlanStep {
   const { kind, name } = wanted;
   if (live === undefined) return { action: "create", kind, name, wanted, paths: [] };
-  const paths = changedPaths(live.fields, wanted.fields);
+  // The case of a policy's or role's name has no effect, and Consul refuses to change it.
+  const paths = changedPaths(live.fields, wanted.fields).filter(
+    (path) => path !== "Name" || !isAclKind(kind),
+  );
   const step = { kind, name, wanted, live, paths };
   if (live.owner === "" && kind !== queryKind) return { ...step, action: "adopt" };
   return { ...step, action: paths.length > 0 ? "update" : "same" };
@@ -111,7 +114,11 @@ export function phasesOf(
 export function writeOf({ kind, name, wanted, live, paths }: PlanStep, owner: string): ObjectWrite {
   // Servers accept stored rules that they would refuse as new ones, but only byte for byte.
   const keepsRules = kind === policyKind && live !== undefined && !paths.includes("Rules");
-  const body = wanted && { ...markedBody(wanted, owner), ...(keepsRules && { Rules: live.body["Rules"] }) };
+  const body = wanted && {
+    ...markedBody(wanted, owner),
+    ...(keepsRules && { Rules: live.body["Rules"] }),
+    ...(isAclKind(kind) && live !== undefined && { Name: live.name }),
+  };
   const change = body === undefined ? "delete" : "update";
   return {
     step: { kind, key: name, action: live === undefined ? "create" : change, note: "" },

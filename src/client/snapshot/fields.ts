@@ -35,7 +35,9 @@ export function leavesOf(
       leavesOf(item, path === "" ? name : `${path}.${name}`, leaves);
     }
   } else if (value !== null && value !== undefined) {
-    if (Boolean(value) || userMaps.test(path) || optionalNumbers.test(path)) leaves.set(path, value as Leaf);
+    // An empty item of a list counts: a policy for the datacenters `[""]` applies nowhere.
+    const counts = Boolean(value) || path.endsWith("]") || userMaps.test(path) || optionalNumbers.test(path);
+    if (counts) leaves.set(path, value as Leaf);
   }
   return leaves;
 }

@@ -14,6 +14,10 @@ import { readPlan, stepName, type Plan, type SyncRun } from "./plan.ts";
 /** The results so far by `keyOf`: `undefined` for an applied step, else the reason for its refusal. */
 type Outcomes = Map<string, string | undefined>;
 
+function hasRefusal(outcomes: Outcomes): boolean {
+  return [...outcomes.values()].some((refusal) => refusal !== undefined);
+}
+
 function renderOutcomes(changes: readonly PlanStep[], outcomes: Outcomes): string {
   const isApplied = (step: PlanStep): boolean =>
     outcomes.has(keyOf(step)) && outcomes.get(keyOf(step)) === undefined;
@@ -25,8 +29,9 @@ function renderOutcomes(changes: readonly PlanStep[], outcomes: Outcomes): strin
     }),
   ];
   const applied = changes.filter(isApplied);
+  const advice = hasRefusal(outcomes) ? "Fix the causes below, and run" : "Run";
   return [
-    `applied ${applied.length} of ${changes.length} changes. Run the command again to apply the rest`,
+    `applied ${applied.length} of ${changes.length} changes. ${advice} the command again to apply the rest`,
     ...section("Applied:", applied),
     ...section(
       "Not applied:",
@@ -75,12 +80,11 @@ export async function applyPlan(host: CliHost, { steps }: Plan, run: SyncRun): P
   const { first, last } = phasesOf(changes);
   const outcomes: Outcomes = new Map();
   const report = (): string => renderOutcomes(changes, outcomes);
-  const isRefused = (): boolean => [...outcomes.values()].some((refusal) => refusal !== undefined);
 
   const work = async (long: LongWork): Promise<void> => {
     try {
       await write(first, { ...long, run, outcomes });
-      if (last.length > 0 && !isRefused()) await writeLast(last, { ...long, run, outcomes });
+      if (last.length > 0 && !hasRefusal(outcomes)) await writeLast(last, { ...long, run, outcomes });
     } catch (error) {
       if (!(error instanceof ProconsulError)) throw error;
       throw new CommandFailure(
@@ -90,7 +94,7 @@ export async function applyPlan(host: CliHost, { steps }: Plan, run: SyncRun): P
   };
   await longWork(host, work, report);
 
-  if (isRefused()) {
+  if (hasRefusal(outcomes)) {
     const waits = last.some((step) => step.kind === intentionsKind && !outcomes.has(keyOf(step)));
     const advice = "\nIntentions are deleted last. If one prevents a change, first run with -kind=intentions";
     throw new CommandFailure(`Error! Incomplete: ${report()}${waits ? advice : ""}`);

@@ -163,9 +163,9 @@ export function loadRole(path: string, context: FileContext): ObjectFile {
 
 function loadPolicyMeta(path: string, context: FileContext): PolicyMeta {
   if (!context.files.has(path)) return noPolicyMeta;
-  return convertText(path, textOf(path, context), (text) =>
-    parsePolicyMeta(parseEntry(text, () => undefined)),
-  );
+  const text = textOf(path, context);
+  if (text.trim() === "") throw new BadFileError(path, 1, "the file is empty");
+  return convertText(path, text, (part) => parsePolicyMeta(parseEntry(part, () => undefined)));
 }
 
 export function loadPolicy(path: string, context: FileContext): ObjectFile {
