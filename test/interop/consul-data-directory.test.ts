@@ -13,7 +13,7 @@ import { ApiCaller } from "../support/api-caller.ts";
 import { startConsulClient } from "../support/consul-client.ts";
 
 const consul = join(toolCache, "consul-1.7", "bin", "consul");
-const reference = join(import.meta.dirname, "../../docs/reference/migration.md");
+const reference = join(import.meta.dirname, "../../docs/from-consul/migration.md");
 
 interface Check {
   readonly Status: string;
