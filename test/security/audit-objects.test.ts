@@ -2,9 +2,11 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { sequenceDigits } from "../../src/domain/sequence-keys.ts";
 import { until } from "../../src/runtime/testing/until.ts";
 import { Cluster, type ClusterAgent, type HttpResult } from "../../tools/harness/cluster.ts";
 import { network, outputs } from "../../tools/harness/server-cluster.ts";
+import { intentions, jwtMethod, readRule, signedJwt, World } from "../config-sync/world.ts";
 
 const slowMs = 120_000;
 const root = "3f2b7a1c-0000-4000-8000-00000000beef";
@@ -82,7 +84,11 @@ beforeAll(async () => {
   const acl = { enabled: true, default_policy: "deny", tokens: { agent: root } };
   const sink = {
     all: { path: files.all },
-    secrets: { path: files.secrets, endpoints: ["/v1/kv/secret/"], delivery_guarantee: "enforced" },
+    secrets: {
+      path: files.secrets,
+      endpoints: ["/v1/kv/secret/", "/v1/kv/密/"],
+      delivery_guarantee: "enforced",
+    },
   };
   const config = (name: string, settings: object): string => {
     writeFileSync(join(cluster.folder, name), JSON.stringify(settings));
@@ -211,6 +217,46 @@ test.each([
     { Action: "deny" },
     [{ verb: "upsert", kind: "intention", name: "a => b" }],
   ],
+  [
+    "PUT /v1/lease/register",
+    {
+      Node: "camera-7",
+      Address: "192.0.2.7",
+      TTL: "1h",
+      Service: { Name: "camera", ID: "camera-1", Meta: { value } },
+    },
+    [{ verb: "register", kind: "service", name: "camera", id: "camera-1", node: "camera-7" }],
+  ],
+  [
+    "PUT /v1/override/drain?service=camera&force",
+    undefined,
+    [{ verb: "drain", kind: "service", name: "camera" }],
+  ],
+  [
+    "DELETE /v1/override/drain?node=camera-7&service-id=camera-1",
+    undefined,
+    [{ verb: "undrain", kind: "service", id: "camera-1", node: "camera-7" }],
+  ],
+  [
+    "PUT /v1/override/node-drain/camera-7?force",
+    undefined,
+    [{ verb: "drain", kind: "node", name: "camera-7" }],
+  ],
+  [
+    "POST /v1/peering/token",
+    { PeerName: "east" },
+    [{ verb: "generate-token", kind: "peering", name: "east" }],
+  ],
+  [
+    "POST /v1/peering/establish",
+    { PeerName: "west", PeeringToken: btoa(JSON.stringify({ EstablishmentSecret: value })) },
+    [{ verb: "establish", kind: "peering", name: "west" }],
+  ],
+  [
+    "PUT /v1/acl/auth-method",
+    { Name: "sso", Type: "oidc", Config: { OIDCClientSecret: [value] } },
+    [{ verb: "write", kind: "auth-method", name: "sso" }],
+  ],
   // These IDs are secrets by mistake.
   [`PUT /v1/acl/token/${root}`, { Description: value }, [{ verb: "update", kind: "token" }]],
   [`DELETE /v1/acl/token/${root}`, undefined, [{ verb: "delete", kind: "token" }]],
@@ -233,6 +279,13 @@ test.each([
   ["PUT /v1/txn", [kv("set", "app/a")], false],
   ["PUT /v1/kv-batch", { Verb: "set", Key: "secret/b", Value }, true],
   ["PUT /v1/kv-history/purge?key=secret/b", undefined, true],
+  ["PUT /v1/kv-history/purge?k%65y=app/a&key=secret/b", undefined, true],
+  ["PUT /v1/kv-history/purge?key=secret%2F%FF", undefined, true],
+  // These prefixes end within the first character of the sink's other prefix.
+  ["GET /v1/kv/%E5?recurse", undefined, true],
+  ["GET /v1/kv/%E5%AF?keys", undefined, true],
+  ["PUT /v1/kv-history/purge?key=%E5&recurse", undefined, true],
+  ["GET /v1/kv/app/%E5?recurse", undefined, false],
   ["GET /v1/queue/dead/secret/jobs/", undefined, true],
   ["GET /v1/queue/status/?recurse", undefined, true],
   ["GET /v1/queue/dead/jobs/", undefined, false],
@@ -322,6 +375,89 @@ test(
       const found = await send("GET /v1/activity?search=contractor", { token });
       expect(found.text.includes("app/shared")).toBe(token === root);
     }
+  },
+  slowMs,
+);
+
+test(
+  "a login names the token that it creates, and neither its secret nor the bearer token",
+  async () => {
+    await send("PUT /v1/acl/auth-method", { body: jwtMethod });
+    const rule = { AuthMethod: jwtMethod.Name, BindType: "policy", BindName: "app" };
+    await send("PUT /v1/acl/binding-rule", { body: rule });
+    const body = { AuthMethod: jwtMethod.Name, BearerToken: signedJwt() };
+    const login = await send("POST /v1/acl/login", { body, token: "" });
+    const { AccessorID: id, SecretID } = JSON.parse(login.text) as Token;
+    expect((await completion(login)).request.objects).toEqual([{ verb: "create", kind: "token", id }]);
+
+    const forged = { ...body, BearerToken: `${body.BearerToken}AA` };
+    expect(await objectsOf("POST /v1/acl/login", forged)).toBeUndefined();
+    const text = readFileSync(files.all, "utf8");
+    expect([SecretID, body.BearerToken].filter((one) => text.includes(one))).toEqual([]);
+  },
+  slowMs,
+);
+
+test(
+  "a shared acknowledgement names each item, and those that it left",
+  async () => {
+    const json = async <T>(line: string, body?: unknown): Promise<T> =>
+      JSON.parse((await send(line, { body })).text) as T;
+    const claim = async (): Promise<{ readonly key: string; readonly session: string }> => {
+      const key = await json<string>("PUT /v1/kv/secret/jobs/?sequence", value);
+      const { ID } = await json<{ ID: string }>("PUT /v1/session/create", { Node: "s1", NodeChecks: [] });
+      await send(`PUT /v1/queue/claim/secret/jobs/?session=${ID}`);
+      return { key, session: ID };
+    };
+    const [first, second, third] = [await claim(), await claim(), await claim()];
+    const also = (key: string, session: string): string => `&also=${key.slice(-sequenceDigits)}.${session}`;
+    const shared = await send(
+      `PUT /v1/queue/ack/${first.key}?session=${first.session}&next` +
+        also(second.key, second.session) +
+        also(third.key, crypto.randomUUID()),
+    );
+    expect((await completion(shared, files.secrets)).request.objects).toEqual([
+      { verb: "ack", kind: "key", name: first.key },
+      { verb: "ack", kind: "key", name: second.key },
+      { verb: "ack", kind: "key", name: third.key, skipped: true },
+    ]);
+  },
+  slowMs,
+);
+
+test(
+  "each write of config sync names its object and the token",
+  async () => {
+    await using world = new World();
+    world.url = client.url;
+    const { SecretID } = await createToken({ Name: "ci", Policies: [{ Name: "global-management" }] });
+    const flags = `-token=${SecretID} -prune -allow-empty`;
+    const objects = {
+      "policies/git.hcl": readRule,
+      "roles/git.json": { Policies: [{ Name: "git" }] },
+      "config/git.json": intentions("git", { Name: "web", Action: "deny" }),
+      "queries/git.json": { Service: { Service: "web" } },
+    };
+    await world.apply(objects, "platform", flags);
+    await world.apply({ ...objects, "policies/git.hcl": "" }, "platform", flags);
+    await world.apply({}, "platform", flags);
+
+    await completion(await send("GET /v1/kv/secret/a"));
+    const written = linesOf(files.all, "ci")
+      .filter(({ auth }) => JSON.stringify(auth).includes('"ci"'))
+      .flatMap(({ request }) => request.objects ?? []);
+    expect(written).toMatchObject(
+      [
+        ["create", "policy"],
+        ["create", "role"],
+        ["write", "service-intentions"],
+        ["create", "query"],
+        ["update", "policy"],
+        ["delete", "service-intentions"],
+        ["delete", "role"],
+        ["delete", "policy"],
+      ].map(([verb, kind]) => ({ verb, kind, name: "git" })),
+    );
   },
   slowMs,
 );

@@ -6,6 +6,7 @@
  * `ErrorUnused`); messages were recorded.
  */
 import { quoteGo } from "../../lib/go/quote.ts";
+import { hidden, isSecret } from "../../lib/text/secret-text.ts";
 import { coerce } from "../../wire/filter/coerce.ts";
 import { type JsonObject, type JsonValue, isJsonArray } from "../../wire/schema/codec.ts";
 import { LoginError } from "./method-error.ts";
@@ -138,7 +139,9 @@ function reportTypeMismatch<T>(
   value: JsonValue,
   o: { readonly path: string; readonly wanted: string; readonly problems: string[]; readonly instead: T },
 ): T {
-  const found = `got unconvertible type '${goType(value)}', value: '${goValue(value)}'`;
+  // The message reaches the agent's log and the audit log.
+  const shown = isSecret(o.path) ? hidden : goValue(value);
+  const found = `got unconvertible type '${goType(value)}', value: '${shown}'`;
   o.problems.push(`'${o.path}' expected type '${o.wanted}', ${found}`);
   return o.instead;
 }

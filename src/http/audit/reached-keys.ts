@@ -1,7 +1,9 @@
 /** Finds the keys that a request reaches beyond its path, so that a sink for a key prefix gets it. */
+import { displayText } from "../../lib/bytes/byte-string.ts";
 import type { AuditedCall, KeyRange } from "../../ports/audit.ts";
 import { parseFurtherClaim } from "../../wire/queues/acknowledgement.ts";
 import { keyedRoutes } from "../guards/blocked-endpoints.ts";
+import { rawParam } from "../paging.ts";
 import { HttpError, QueryParams } from "../types.ts";
 
 const kvPrefix = "/v1/kv/";
@@ -41,8 +43,9 @@ function keysOf(path: string, search: string): AuditedCall["keys"] {
       return new QueryParams(search).all("topic").flatMap(topicKeys);
     case "/v1/kv-history/revert":
     case "/v1/kv-history/purge": {
-      const query = new QueryParams(search);
-      return [{ key: query.get("key"), isPrefix: query.has("recurse") }];
+      const key = rawParam(search, "key");
+      const isPrefix = new QueryParams(search).has("recurse");
+      return key === undefined ? undefined : [{ key: displayText(key), isPrefix }];
     }
     default: {
       const route = keyedPrefixes.find((one) => path.startsWith(one));

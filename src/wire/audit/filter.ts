@@ -91,7 +91,10 @@ export class AuditFilter {
 
   #wantsKeys({ key, isPrefix }: KeyRange): boolean {
     if (this.#keyRules.find(({ prefix }) => key.startsWith(prefix))?.keeps === true) return true;
-    return isPrefix && this.#keyRules.some(({ prefix, keeps }) => keeps && prefix.startsWith(key));
+    if (!isPrefix) return false;
+    // A prefix is bytes, and may end within a character, which is then decoded as U+FFFD.
+    const whole = key.endsWith("\ufffd") ? key.slice(0, -1) : key;
+    return this.#keyRules.some(({ prefix, keeps }) => keeps && prefix.startsWith(whole));
   }
 
   wantsStatus(status: string): boolean {
