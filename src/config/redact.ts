@@ -80,7 +80,9 @@ function redactMatch(match: SettingValue): SettingValue {
 }
 
 function redactText(name: string, text: string): string {
-  if (/^RetryJoin[LW]AN$/u.test(name) || text.includes("provider=")) return redactJoin(text);
+  // Every ACL rule would look like an unknown key of a join string.
+  const isJoin = /^RetryJoin[LW]AN$/u.test(name) || (name !== "Rules" && text.includes("provider="));
+  if (isJoin) return redactJoin(text);
   // Redact a request body or embedded JSON entirely if it names a secret, since its format is unknown.
   const hasSecret = [...text.matchAll(/(?<![\w-])([\w-]+)["']?\s*[=:]/gu)].some(([, key = ""]) =>
     isSecret(key),

@@ -1,7 +1,16 @@
 /** Ownership, pruning, drift and the permissions of `config sync`. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { until } from "../../src/runtime/testing/until.ts";
-import { defaults, intentions, jwtMethod, readRule, signedJwt, World, type Token } from "./world.ts";
+import {
+  defaults,
+  intentions,
+  jwtMethod,
+  readRule,
+  signedJwt,
+  World,
+  type Files,
+  type Token,
+} from "./world.ts";
 
 const world = new World();
 beforeAll(async () => {
@@ -190,6 +199,34 @@ test("the plan flags each removed denial", async () => {
   ]);
 });
 
+test("the plan flags a denial that an allowance overtakes, or a source of a similar name replaces", async () => {
+  const path = (Action: string, PathPrefix: string): object => ({ Action, HTTP: { PathPrefix } });
+  const [admin, all, debug] = [path("deny", "/admin"), path("allow", "/"), path("deny", "/debug")];
+  const files = (Permissions: readonly object[], denied: object): Files => ({
+    "config/d.json": defaults("safe"),
+    "config/i.json": intentions("safe", { Name: "a", Permissions }, { ...denied, Action: "deny" }),
+  });
+  const flagged = async (changed: Files): Promise<unknown> =>
+    (await world.apply(changed, "order", "-dry-run")).match(/(?<=! removes a denial: ).*/gu);
+
+  const remote = { Name: "web", Peer: "east" };
+  await world.apply(files([admin, debug, all], remote), "order");
+  expect(await flagged(files([debug, admin, all], remote))).toBeNull();
+  expect(await flagged(files([debug, all, admin], remote))).toEqual(['from "a", Permissions[0]']);
+  expect(await flagged(files([admin, debug, all], { Name: "peer:east/web" }))).toEqual([
+    'from "peer:east/web"',
+  ]);
+});
+
+test("a comment does not hide the rules of a policy from a plan or an export", async () => {
+  const rules = (level: string): string => `# For provider=aws\nacl = "${level}"\n`;
+  await world.call("PUT acl/policy", { Name: "cloud", Rules: rules("read") });
+  expect((await world.export("-kind=acl")).files["policies/cloud.hcl"]).toBe(rules("read"));
+  expect(await world.apply({ "policies/cloud.hcl": rules("write") }, "cloud", "-dry-run -diff")).toContain(
+    '+acl = "write"',
+  );
+});
+
 test("-check finds each token with acl:write outside admins.txt", async () => {
   const { AccessorID: root } = await world.call<Token>("GET acl/token/self");
   const files = {
@@ -223,8 +260,27 @@ test("-check finds each token with acl:write outside admins.txt", async () => {
   expect(await unlisted({})).toEqual([2, ...admins.map(({ AccessorID }) => AccessorID).sort()]);
 });
 
+test("-prune keeps the defaults of a namespace that its token cannot see", async () => {
+  await world.apply({ "policies/unseen.hcl": readRule }, "unseen");
+  await world.call("PUT namespace", { Name: "unseen", ACLs: { PolicyDefaults: [{ Name: "unseen" }] } });
+  const prune = async (name: string, rules: string): Promise<readonly string[]> => {
+    const { SecretID } = await world.tokenWith(name, `acl = "write"\n${rules}`);
+    return actions(await world.apply({}, "unseen", `${pruneAll} -kind=acl -token=${SecretID}`));
+  };
+  const blind = ["keep acl-policy unseen (the token cannot read all namespaces)"];
+  expect(await prune("acl-only", "")).toEqual(blind);
+  expect(await prune("but-one", 'operator = "read"\nnamespace "unseen" { policy = "deny" }')).toEqual(blind);
+  expect(await prune("operator", 'operator = "read"')).toEqual([
+    "keep acl-policy unseen (the namespace unseen uses it)",
+  ]);
+
+  const { SecretID } = await world.tokenWith("tenant", readRule);
+  const { headers } = await fetch(`${world.url}/v1/namespaces`, { headers: { "X-Consul-Token": SecretID } });
+  expect(headers.has("X-Consul-Results-Filtered-By-ACLs")).toBe(false);
+});
+
 test("refuses a plan that removes the caller's acl:write, even for a moment", async () => {
-  const files = { "policies/ci.hcl": 'acl = "write"', "roles/ci.json": role("ci") };
+  const files = { "policies/ci.hcl": 'acl = "write"\noperator = "read"', "roles/ci.json": role("ci") };
   await world.apply(files, "ci");
   const flags = `-kind=acl -token=${(await world.call<Token>("PUT acl/token", { Roles: [{ Name: "ci" }] })).SecretID}`;
   for (const changes of [
@@ -237,7 +293,7 @@ test("refuses a plan that removes the caller's acl:write, even for a moment", as
     const { exit, text } = await world.sync({ ...files, ...changes }, "ci", flags);
     expect([exit, text]).toEqual([1, expect.stringContaining("would remove acl:write")]);
   }
-  const renamed = { "policies/ci2.hcl": 'acl = "write"', "roles/ci.json": role("ci2") };
+  const renamed = { "policies/ci2.hcl": 'acl = "write"\noperator = "read"', "roles/ci.json": role("ci2") };
   expect(actions(await world.apply(renamed, "ci", `${flags} -prune`))).toEqual(["delete acl-policy ci"]);
 });
 

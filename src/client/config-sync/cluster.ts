@@ -198,9 +198,11 @@ export function readBindingRules(
   );
 }
 
-export function readNamespaceRows(client: HttpClient): Promise<readonly Namespace[]> {
+/** Returns `undefined` if ACLs hide some of them. */
+export function readNamespaceRows(client: HttpClient): Promise<readonly Namespace[] | undefined> {
   const listing = readList(client, apiRoute("GET /v1/namespaces"), { codec: Namespace, items: "namespaces" });
   return listing.catch((error: unknown) => {
+    if (error instanceof HiddenContentError) return undefined;
     // Consul's community edition lacks the route.
     if (error instanceof StatusError && error.status === 404) return [];
     throw error;

@@ -210,7 +210,9 @@ export function parseQuery(given: JsonRecord): PreparedQuery {
 function sourceLabel(source: unknown, namespace: string): string {
   const [peer, own] = [textAt(source, "Peer"), textAt(source, "Namespace")];
   const place = own === "" || (peer === "" && foldNamespace(own) === namespace) ? "" : `${own}/`;
-  return JSON.stringify(`${peer === "" ? "" : `peer:${peer}/`}${place}${textAt(source, "Name")}`);
+  // A name with a slash would otherwise pass for a source of a namespace or peer.
+  const name = textAt(source, "Name").replaceAll(/[%/]/gu, encodeURIComponent);
+  return JSON.stringify(`${peer === "" ? "" : `peer:${peer}/`}${place}${name}`);
 }
 
 /** Returns the fields that a client writes. Outside the default namespace, "default" in a reference has a meaning. */

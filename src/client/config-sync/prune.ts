@@ -65,7 +65,8 @@ async function readAclUsers({ client, namespace, topology }: PruneContext): Prom
     add(`the token ${token.AccessorID}`, token.Policies, token.Roles);
   }
   // The defaults of all namespaces are in the default one.
-  for (const { Name, ACLs } of namespace === "" ? await readNamespaceRows(client) : []) {
+  const namespaces = namespace === "" ? await readNamespaceRows(client) : [];
+  for (const { Name, ACLs } of namespaces ?? []) {
     add(`the namespace ${Name}`, ACLs?.PolicyDefaults, ACLs?.RoleDefaults);
   }
 
@@ -73,6 +74,7 @@ async function readAclUsers({ client, namespace, topology }: PruneContext): Prom
   const rules = [...(await readBindingRules(client)), ...(inherited ?? [])];
   return (step) => {
     if (!isAclKind(step.kind)) return undefined;
+    if (namespaces === undefined) return "the token cannot read all namespaces";
     if (inherited === undefined) return "the token cannot read the binding rules of the default namespace";
     const rule = rules.find((one) => mayBind(one, step));
     return (

@@ -12,7 +12,7 @@ import {
   type SyncObject,
 } from "../../../client/config-sync/objects.ts";
 import type { PlanStep } from "../../../client/config-sync/plan.ts";
-import { changedPaths } from "../../../client/snapshot/fields.ts";
+import { leavesOf } from "../../../client/snapshot/fields.ts";
 import { listAt, textAt } from "../../../lib/text/json-path.ts";
 import { storedRules } from "./access.ts";
 
@@ -61,18 +61,36 @@ function removedFromRole(
     );
 }
 
+const denies = (one: unknown): boolean => textAt(one, "Action") === "deny";
+const identify = (permission: unknown): string => JSON.stringify([...leavesOf(permission)].sort(byPath));
+const byPath = ([a]: readonly [string, unknown], [b]: readonly [string, unknown]): number => (a < b ? -1 : 1);
+
+/** Returns the places of the denials that are gone, or that an allowance has overtaken: the first match decides. */
+function removedPermissions(before: readonly unknown[], after: readonly unknown[]): readonly number[] {
+  const identities = before.map(identify);
+  const places = new Map(identities.map((identity, place) => [identity, place] as const).reverse());
+  const kept = new Set<string>();
+  let lastAllowed = -1;
+  for (const permission of after) {
+    const identity = identify(permission);
+    const place = places.get(identity) ?? -1;
+    if (!denies(permission)) lastAllowed = Math.max(lastAllowed, place);
+    else if (place > lastAllowed) kept.add(identity);
+  }
+  return identities.flatMap((identity, place) =>
+    denies(before[place]) && !kept.has(identity) ? [place] : [],
+  );
+}
+
 /** Names a permission only by its place, since its conditions may hold a secret. */
 function removedFromIntentions(live: SyncObject, wanted: SyncObject | undefined): readonly string[] {
   const after = new Map(wanted && sourcesOf(wanted));
-  const denies = (one: unknown): boolean => textAt(one, "Action") === "deny";
   return sourcesOf(live).flatMap(([label, source]) => {
     if (denies(after.get(label))) return [];
     if (denies(source)) return [`from ${label}`];
     const kept = listAt(after.get(label), "Permissions");
-    return listAt(source, "Permissions").flatMap((permission, place) =>
-      denies(permission) && kept.every((other) => changedPaths(permission, other).length > 0)
-        ? [`from ${label}, Permissions[${place}]`]
-        : [],
+    return removedPermissions(listAt(source, "Permissions"), kept).map(
+      (place) => `from ${label}, Permissions[${place}]`,
     );
   });
 }
