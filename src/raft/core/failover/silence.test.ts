@@ -1,7 +1,15 @@
 /** A leader's silence counts as a refusal after `silenceTimeoutMs`. */
 import { expect, test } from "bun:test";
+import { logIndex, term } from "../../../domain/log-index.ts";
 import type { AppendEntriesRequest } from "../messages.ts";
-import { appendFrom, preVoteFrom, TestServer, voteFrom, type TestStart } from "../testing/cluster.ts";
+import {
+  appendFrom,
+  configurationOf,
+  preVoteFrom,
+  TestServer,
+  voteFrom,
+  type TestStart,
+} from "../testing/cluster.ts";
 
 const options = {
   heartbeatTimeoutMs: 5_000,
@@ -72,6 +80,21 @@ test("a nonvoter, and a voter whose disk is still writing, keep their leader", (
     server.pass(3_499);
     expect(server.core.status().leader).toBeDefined();
   }
+});
+
+test("a timeout that is no shorter than the heartbeat timeout changes nothing", () => {
+  const [never, late] = [0, 5_000].map((silenceTimeoutMs) =>
+    follower({ start: { options: { silenceTimeoutMs } } }),
+  );
+  expect(nextRoundAtMs(late!)).toBe(nextRoundAtMs(never!));
+});
+
+test("a diverged server does not take its rejected leader for silent", () => {
+  const configuration = configurationOf("n1", "n2", "n3");
+  const snapshot = { index: logIndex(900), term: term(3), configuration, configurationIndex: logIndex(1) };
+  const server = follower({ message: { ...heartbeat, term: term(5) }, start: { snapshot, terms: [3] } });
+  server.send(appendFrom({ term: 5, previous: [31, 3], terms: [5] }));
+  expect(nextRoundAtMs(server)).toBeWithin(5_000, 10_000);
 });
 
 test("the round of a transfer keeps its length", () => {

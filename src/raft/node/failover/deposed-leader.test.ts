@@ -190,6 +190,15 @@ test.each(["timeout", "shutdown"])("the wait for the outcome ends at a %s", asyn
   expect(script.cluster.clock.monotonicMs() - startMs).toBeLessThanOrEqual(2_000);
 });
 
+test("a leader that knows of no successor fails its commands as it steps down", async () => {
+  await using script = new Script();
+  const [s1] = await script.start();
+  script.cluster.network.cut(s1.address);
+  await script.propose(s1, "x");
+  await script.until(() => s1.node!.status().role !== "leader");
+  expect(script.outcomes).toEqual({ x: "leadership-lost" });
+});
+
 test("a restore is never repeated, since it may take effect without its no-op", async () => {
   await using script = new Script();
   const [s1, s2, s3, s4] = await script.start();
