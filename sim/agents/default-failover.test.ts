@@ -70,7 +70,7 @@ test.each([3, 5])("a frozen leader of %d servers stops writes for under 2 s", (s
   const cluster = start({ serverCount });
   const result = writeDuring(cluster, () => cluster.leader.stall(600_000));
   expect(result).toMatchObject({ repeated: 0, lost: 0 });
-  expect(result.gapMs).toBeWithin(1_400, 2_000);
+  expect(result.gapMs).toBeWithin(1_150, 1_500);
 });
 
 test("an explicit multiplier keeps its timeout", () => {

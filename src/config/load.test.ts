@@ -350,7 +350,7 @@ describe("presets", () => {
       queryTimes: { defaultMs: 300_000, maxMs: 600_000, discoveryMaxStaleMs: undefined },
       raft: {
         multiplier: undefined,
-        silenceTimeoutMs: 1_500,
+        silenceTimeoutMs: 1_250,
         electionTimeoutMs: 5_000,
         heartbeatTimeoutMs: 5_000,
         leaderLeaseTimeoutMs: 2_500,

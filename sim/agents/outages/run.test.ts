@@ -41,7 +41,7 @@ test(
       lostLocks: 0,
       ...healthy,
     });
-    expect(run("1of3-leader/cut/6s/x5").writesMs).toBeWithin(1_400, 2_000);
+    expect(run("1of3-leader/cut/6s/x5").writesMs).toBeWithin(1_000, 2_000);
   },
   timeoutMs,
 );

@@ -9,7 +9,7 @@ import { parseCidr, renderCidr } from "../../lib/ip.ts";
 
 const multiplierMax = 10;
 /** Outlasts the read lease, and a retransmission on a slow link. */
-export const defaultSilenceTimeoutMs = 1_500;
+export const defaultSilenceTimeoutMs = 1_250;
 
 /** Raft's timing and snapshots. The multiplier scales timeouts: 1 on a fast network, 5 by default. */
 export function buildRaft(context: BuildContext): RaftConfig {

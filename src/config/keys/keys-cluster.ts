@@ -28,7 +28,7 @@ export const clusterKeys = [
   ["raft_logstore.wal.segment_size_mb", "int", 64, "restart", "",
     "Accepted for compatibility; 1 to 1024."],
   ["performance.raft_multiplier", "int", unset, "restart", "",
-    "Scales Raft's timeouts, from 1 (fast network) to 10; 1 in development mode. Without it, they are those of 5, but a silent leader is replaced after 1.5 s."],
+    "Scales Raft's timeouts, from 1 (fast network) to 10; 1 in development mode. Without it, they are those of 5, but a silent leader is replaced after 1.25 s."],
   ["performance.leave_drain_time", "duration", "5s", "restart", "LeaveDrainTime",
     "Time for which a leaving server drains requests."],
   ["performance.rpc_hold_timeout", "duration", "7s", "restart", "RPCHoldTimeout",

@@ -21,7 +21,12 @@ import { lacksPreVote, requestVotes, Election, type ElectionKind } from "./elect
 import type { ServerId, SnapshotMetadata } from "./entry.ts";
 import { LeaderState } from "./leader.ts";
 import { conflictProblem, responseProblem, requestProblem, termMax } from "./message-problem.ts";
-import type { AppendEntriesRequest, RequestPreVoteResponse, RequestVoteRequest } from "./messages.ts";
+import type {
+  AppendEntriesRequest,
+  RequestPreVoteRequest,
+  RequestPreVoteResponse,
+  RequestVoteRequest,
+} from "./messages.ts";
 import { protocolVersion } from "./messages.ts";
 import { bootstrap } from "./bootstrap.ts";
 import { statusOf } from "./build-status.ts";
@@ -224,7 +229,7 @@ export class RaftCore {
       case "requestVote":
         return this.#requestVote(inboundId, message);
       case "requestPreVote":
-        return outbox.reply(inboundId, decidePreVote(this.#state, message, this.#timer.isSyncing));
+        return this.#requestPreVote(inboundId, message);
       case "timeoutNow":
         outbox.reply(inboundId, { kind: "timeoutNowResponse", header: this.#state.header });
         if (this.#mayTakeOver(message.header.id)) this.#campaign("vote", true);
@@ -273,6 +278,14 @@ export class RaftCore {
     }
     state.recordLeaderCommit(message.commitHint ?? message.leaderCommit);
     acceptEntries(state, inboundId, message);
+  }
+
+  /** Early rounds overlap on a slow link, and both would succeed and split the vote. So the later turn gives way. */
+  #requestPreVote(inboundId: number, message: RequestPreVoteRequest): void {
+    const response = decidePreVote(this.#state, message, this.#timer.isSyncing);
+    const givesWay = response.granted && this.#timer.followsTurnOf(message.header.id);
+    if (givesWay && this.#election?.kind === "preVote") this.#stopCampaign();
+    this.#state.outbox.reply(inboundId, response);
   }
 
   /** Handles RequestVote. A grant waits for the disk (R3) and resets the election timer; a denial does not (§3.4). */

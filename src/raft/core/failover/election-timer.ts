@@ -67,6 +67,11 @@ export class ElectionTimer {
     return this.#state.rules.roundFactor(Math.max(0, this.#voteCount - 1));
   }
 
+  /** Tests whether the voters take turns, and that of `id` precedes this server's. */
+  followsTurnOf(id: ServerId | undefined): boolean {
+    return this.#roundMs !== Infinity && id !== undefined && id < this.#state.id;
+  }
+
   /** Records a message from the leader, which outdates a refusal and all votes. */
   recordContact(leaseMs?: number): void {
     const { nowMs, options, rules } = this.#state;

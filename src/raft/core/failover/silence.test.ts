@@ -65,6 +65,16 @@ test("an early pre-vote carries the lease, for a voter that has restarted", () =
   expect(server.takeRequests()[0]?.message).toMatchObject({ kind: "requestPreVote", leaseMs: 750 });
 });
 
+test.each([
+  ["n3", "n1", "follower"],
+  ["n1", "n3", "candidate"],
+])("%s, whose early round overlaps that of %s, is then a %s", (id, from, role) => {
+  const server = follower({ start: { id } });
+  nextRoundAtMs(server);
+  expect(server.send(preVoteFrom({ term: 3, from, last: [1, 1] }))).toMatchObject({ granted: true });
+  expect(server.core.status().role).toBe(role as never);
+});
+
 test("failed rounds start over at the normal timeout", () => {
   const server = follower();
   while (nextRoundAtMs(server) < 5_000);
