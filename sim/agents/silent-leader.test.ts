@@ -111,7 +111,8 @@ describe.each([...places])("at a %s", (place) => {
     const { cluster, host } = start(place, { raftMultiplier: 5, network: linkOf(300) });
 
     const { failures } = writeDuring(cluster, { host, intervalMs: 100 }, () => {
-      for (const ms of [150, 300, 700, 1_500, 300]) stall(cluster, [cluster.leader], ms);
+      const { leader } = cluster;
+      for (const ms of [150, 300, 700, 1_500, 300]) stall(cluster, [leader], ms);
     });
 
     expect(failures).toEqual([]);
