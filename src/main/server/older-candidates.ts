@@ -46,8 +46,8 @@ function candidateOf({ pool }: Cluster, { kind, header }: RaftRequest): ServerMe
 }
 
 /**
- * Consul takes a provisional vote for a denial. Its candidate with a single peer gets a full vote instead: it is part of
- * every quorum, so it has all acknowledged writes, and could never be elected otherwise.
+ * Consul takes a provisional vote for a denial. Its candidate with a single peer gets a full vote instead: it is part
+ * of every quorum, so it has all acknowledged writes, and could never be elected otherwise.
  */
 async function settleProvisional(
   cluster: Cluster,
