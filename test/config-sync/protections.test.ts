@@ -218,6 +218,36 @@ test("the plan flags a denial that an allowance overtakes, or a source of a simi
   ]);
 });
 
+test("the plan flags a removed JWT requirement, and path rules that give way to an allowance", async () => {
+  const JWT = { Providers: [{ Name: "sso" }] };
+  const open = { Action: "allow", HTTP: { PathPrefix: "/open" } };
+  const files = (sources: readonly object[], more: object = {}): Files => ({
+    "config/p.json": {
+      Kind: "jwt-provider",
+      Name: "sso",
+      JSONWebKeySet: { Remote: { URI: "https://sso.test/" } },
+    },
+    "config/d.json": defaults("guarded"),
+    "config/i.json": { Kind: "service-intentions", Name: "guarded", Sources: sources, ...more },
+  });
+  const flagged = async (changed: Files): Promise<unknown> =>
+    (await world.apply(changed, "jwt", "-dry-run")).match(/(?<=! removes a denial: ).*/gu);
+
+  const [a, all] = [
+    { Name: "a", Permissions: [{ ...open, JWT }] },
+    { Name: "*", Action: "allow" },
+  ];
+  const unmatched = ['from "a", the requests that no permission matches'];
+  await world.apply(files([a, all], { JWT }), "jwt");
+  expect(await flagged(files([a], { JWT }))).toBeNull();
+  expect(await flagged(files([a, all]))).toEqual(["requests without a JWT"]);
+  expect(await flagged(files([{ ...a, Permissions: [open] }, all], { JWT }))).toEqual([
+    'from "a", Permissions[0].JWT',
+  ]);
+  expect(await flagged(files([all], { JWT }))).toEqual(unmatched);
+  expect(await flagged(files([{ Name: "a", Action: "allow" }], { JWT }))).toEqual(unmatched);
+});
+
 test("a comment does not hide the rules of a policy from a plan or an export", async () => {
   const rules = (level: string): string => `# For provider=aws\nacl = "${level}"\n`;
   await world.call("PUT acl/policy", { Name: "cloud", Rules: rules("read") });

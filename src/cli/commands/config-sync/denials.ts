@@ -13,7 +13,7 @@ import {
 } from "../../../client/config-sync/objects.ts";
 import type { PlanStep } from "../../../client/config-sync/plan.ts";
 import { leavesOf } from "../../../client/snapshot/fields.ts";
-import { listAt, textAt } from "../../../lib/text/json-path.ts";
+import { at, listAt, textAt } from "../../../lib/text/json-path.ts";
 import { storedRules } from "./access.ts";
 
 function denyingRules(rules: readonly Rule[]): readonly string[] {
@@ -62,6 +62,7 @@ function removedFromRole(
 }
 
 const denies = (one: unknown): boolean => textAt(one, "Action") === "deny";
+const allows = (one: unknown): boolean => textAt(one, "Action") === "allow";
 const identify = (permission: unknown): string => JSON.stringify([...leavesOf(permission)].sort(byPath));
 const byPath = ([a]: readonly [string, unknown], [b]: readonly [string, unknown]): number => (a < b ? -1 : 1);
 
@@ -82,17 +83,32 @@ function removedPermissions(before: readonly unknown[], after: readonly unknown[
   );
 }
 
+/** A JWT requirement denies the requests without such a token. Any change of it may admit more. */
+function hasLostJwt(before: unknown, after: unknown): boolean {
+  const required = at(before, "JWT");
+  return listAt(required, "Providers").length > 0 && identify(required) !== identify(at(after, "JWT"));
+}
+
 /** Names a permission only by its place, since its conditions may hold a secret. */
 function removedFromIntentions(live: SyncObject, wanted: SyncObject | undefined): readonly string[] {
   const after = new Map(wanted && sourcesOf(wanted));
-  return sourcesOf(live).flatMap(([label, source]) => {
-    if (denies(after.get(label))) return [];
+  const admitsAll = [...after].some(([label, one]) => /["/]\*"$/u.test(label) && allows(one));
+  const ofSources = sourcesOf(live).flatMap(([label, source]) => {
+    const successor = after.get(label);
+    if (denies(successor)) return [];
     if (denies(source)) return [`from ${label}`];
-    const kept = listAt(after.get(label), "Permissions");
-    return removedPermissions(listAt(source, "Permissions"), kept).map(
-      (place) => `from ${label}, Permissions[${place}]`,
-    );
+
+    const [before, kept] = [listAt(source, "Permissions"), listAt(successor, "Permissions")];
+    const isOpened = before.length > 0 && (successor === undefined ? admitsAll : allows(successor));
+    const losesJwt = (one: unknown): boolean =>
+      kept.length > 0 && kept.every((other) => hasLostJwt(one, other));
+    return [
+      ...removedPermissions(before, kept).map((place) => `from ${label}, Permissions[${place}]`),
+      ...before.flatMap((one, place) => (losesJwt(one) ? `from ${label}, Permissions[${place}].JWT` : [])),
+      ...(isOpened ? [`from ${label}, the requests that no permission matches`] : []),
+    ];
   });
+  return hasLostJwt(live.fields, wanted?.fields) ? ["requests without a JWT", ...ofSources] : ofSources;
 }
 
 export function removedDenials(
