@@ -145,3 +145,12 @@ test.each([
   const request = { path: "/v1/x", search, header: () => undefined } as unknown as HttpRequest;
   expect(withoutSecrets(text, request)).toBe(expected);
 });
+
+test("an error of an ACL route shows only the start of an ID, which may be a secret", () => {
+  const text = 'No such ACL policy with ID "3f2b7a1c-0000-4000-8000-000000000001"';
+  const shown = (path: string): string => withoutSecrets(text, { path, search: "", header: () => undefined });
+  expect([shown("/v1/acl/role"), shown("/v1/session/create")]).toEqual([
+    'No such ACL policy with ID "3f2b7a1c<hidden>"',
+    text,
+  ]);
+});

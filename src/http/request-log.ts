@@ -16,6 +16,7 @@ const tokenParam = /(^|[&?;])((?:t|%74)(?:o|%6f)(?:k|%6b)(?:e|%65)(?:n|%6e)=)([^
 /** Match the `accessor` parameters of the route table, where a caller may put the token's secret by mistake. */
 const accessorPath = /^(\/v1\/acl\/(?:record|token)\/)([^/]+)/u;
 const accessorParam = /((?:^|[&?;])(?:a|%61)(?:c|%63){2}(?:e|%65)(?:s|%73){2}(?:o|%6f)(?:r|%72)=)([^&]*)/giu;
+const uuid = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/giu;
 /** Enough to identify a token. */
 const accessorLengthMax = 8;
 /** The reason of a failed attempt is a worker's output. It needs `key:read`, and the log only `agent:read`. */
@@ -145,6 +146,9 @@ export function withoutSecrets(
   const secrets = [request.header("x-consul-token"), bearer, ...inQuery, decoded(inPath ?? "")];
 
   const replacements = new Map(accessorsOf(request).map((one) => [one, shortened(one)]));
+  // An error may quote an ID of the body, where a caller has put a token's secret by mistake.
+  const quoted = request.path.startsWith("/v1/acl/") ? clipped(text).match(uuid) : null;
+  for (const id of quoted ?? []) replacements.set(id, shortened(id));
   for (const secret of secrets) {
     if (secret !== undefined && secret.length >= secretMin) replacements.set(secret, hidden);
   }
