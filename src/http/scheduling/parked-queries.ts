@@ -1,5 +1,6 @@
 /**
- * Finds equal blocking queries, and answers them from one `SharedQuery`. See docs/internals/connections.md.
+ * Finds equal blocking queries, and answers them from one `SharedQuery`.
+ * See docs/internals/retention.md#equal-blocking-queries.
  *
  * One handler reveals the RPC. Later requests wait without a handler. The first of them to wake runs its handler on the
  * shared reply, and the others copy its response if that is small.

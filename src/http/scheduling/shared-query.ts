@@ -1,5 +1,5 @@
 /**
- * Runs one blocking RPC for many waiters. See docs/internals/connections.md.
+ * Runs one blocking RPC for many waiters. See docs/internals/retention.md#equal-blocking-queries.
  *
  * A waiter joins once a server has vouched, after its arrival, that its token is valid and its index is the current
  * one. A retained read does that for the first waiter, and a confirmation of that read for the others.

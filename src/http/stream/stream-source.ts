@@ -1,4 +1,7 @@
-/** Reads one subscriber's changes and snapshots from the servers. See docs/internals/streams.md. */
+/**
+ * Reads one subscriber's changes and snapshots from the servers.
+ * See docs/internals/retention.md#snapshots-of-change-streams.
+ */
 import { shortestWaitNs } from "../../domain/wait-spent.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import { hasCode, isUnknownMethod } from "../../domain/errors/match.ts";

@@ -1,4 +1,4 @@
-/** Holds one process's heaviest callers and slow requests. See docs/internals/load.md. */
+/** Holds one process's heaviest callers and slow requests. See docs/internals/scheduler.md#measuring-callers. */
 import type { TimeSource } from "./time-source.ts";
 import type { Log } from "../log.ts";
 import { CallerTable } from "./caller-table.ts";

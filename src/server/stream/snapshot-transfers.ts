@@ -1,4 +1,4 @@
-/** Sends snapshots in chunks, one for each request. See docs/internals/streams.md. */
+/** Sends snapshots in chunks, one for each request. See docs/internals/retention.md#snapshots-of-change-streams. */
 import { streamProgressTimeoutMs } from "../../domain/watches/stream-limits.ts";
 import type { Claim } from "../../lib/scheduling/slicer.ts";
 import type { StreamChunk, StreamChunkRequest } from "../../wire/structs/stream.ts";

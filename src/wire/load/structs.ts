@@ -1,4 +1,7 @@
-/** The heaviest callers and the slow requests. Proconsul extensions; see docs/internals/load.md. */
+/**
+ * The heaviest callers and the slow requests. Proconsul extensions.
+ * See docs/internals/scheduler.md#measuring-callers.
+ */
 import type { Infer } from "../schema/codec.ts";
 import { list } from "../schema/collections.ts";
 import { bool, float64, str, uint } from "../schema/scalars.ts";

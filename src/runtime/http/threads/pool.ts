@@ -1,6 +1,6 @@
 /**
  * Decides when connections move to HTTP threads. The main thread keeps the listening sockets, so a thread's end never
- * affects a port. See docs/internals/threads.md.
+ * affects a port. See docs/internals/scheduler.md#threads.
  */
 import { closeSync } from "node:fs";
 import type { RepeatPermits } from "../../../lib/retention/repeat-permits.ts";

@@ -1,4 +1,4 @@
-/** The members of the RPC headers that name lists and describe patches. See `docs/internals/patches.md`. */
+/** The members of the RPC headers that name lists and describe patches. See `docs/internals/retention.md#patches`. */
 import type { Infer } from "../../schema/codec.ts";
 import { list, ptr } from "../../schema/collections.ts";
 import { counter } from "../../schema/scalars.ts";
