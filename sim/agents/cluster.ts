@@ -1,4 +1,4 @@
-/** A cluster of whole agents for tests and scenarios. See docs/internals/simulated-agents.md. */
+/** A cluster of whole agents for tests and scenarios. See docs/internals/cluster-simulator.md#simulated-agents. */
 import { must } from "../../src/lib/assert.ts";
 import { messageOf } from "../../src/lib/errors.ts";
 import { seededRng, type Rng } from "../../src/lib/rng.ts";
