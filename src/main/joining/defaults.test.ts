@@ -92,9 +92,28 @@ test("-https serves at the server's address, until -https=false", async () => {
   expect(await run({ isServer: true, https: true, user }).catch(String)).toContain("disables");
 });
 
-test("the user's audit block replaces the default one only on a new machine", async () => {
-  const [user, previous] = [{ audit: { sink: { extra: { path: "/x" } } } }, await run()];
-  expect((await run({ user })).at("audit")).toBeUndefined();
+const extra = { extra: { path: "/x" } };
+
+test.each([{ enabled: true, sink: extra }, { enabled: false }])(
+  "the user's audit block %j replaces the default one only on a new machine",
+  async (audit) => {
+    const user = { audit };
+    const previous = await run();
+    expect((await run({ user })).at("audit")).toBeUndefined();
+    expect((await run({ user, previous })).at("audit.sink")).toEqual(previous.at("audit.sink"));
+  },
+);
+
+test.each<[SettingTree, string[]]>([
+  [{ sink: extra }, ["extra", "failed_reads", "main"]],
+  [{ enabled: true }, ["failed_reads", "main"]],
+])("the user's audit block %j, which logs nothing alone, adds to the default one", async (audit, sinks) => {
+  const user = { audit };
+  const previous = await run({ user });
+  const files = { "node.json": previous.tree, "user.json": user };
+  const { config } = testLoad("-config-file node.json -config-file user.json", files);
+
+  expect(config.audit?.map(({ name }) => name).sort()).toEqual(sinks);
   expect(await run({ user, previous })).toEqual(previous);
 });
 

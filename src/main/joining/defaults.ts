@@ -27,8 +27,10 @@ const isNew = ({ securityText }: DefaultsInput): boolean => securityText === und
 
 function auditDefaults(machine: DefaultsInput): Defaults {
   const { account, dataDir, user, previous } = machine;
-  // A sink that the user adds later leaves these in place.
-  if (user.at("audit") !== undefined && previous.at("audit") === undefined) return {};
+  const isEnabled = user.bool("audit.enabled");
+  const isUserDefined = isEnabled === false || (isEnabled === true && user.at("audit.sink") !== undefined);
+  // A sink alone, or one that the user adds later, leaves these in place.
+  if (isUserDefined && previous.at("audit") === undefined) return {};
   const folder = account === undefined ? join(dataDir, "audit") : "/var/log/proconsul";
   const rotation = { rotate_duration: "24h", rotate_bytes: 25_000_000, rotate_max_files: 30 };
   const main = { path: join(folder, "audit.json"), ...rotation };
