@@ -246,7 +246,7 @@ function group(rows: Rows, verdicts: Verdicts): (Row & { name: string; verdicts:
   return Object.entries(rows).map(([name, row]) => ({ ...row, name, verdicts }));
 }
 
-/** A row whose verdicts differ belongs in the manual: see docs/reference/minor-differences.md. */
+/** A row whose verdicts differ belongs in the manual: see docs/from-consul/differences.md. */
 export const table = [
   ...group({ ...acceptedByAll, ...acceptedOverHttp2 }, { go: true, check: true, cli: true }),
   ...group(refusedByAll, { go: false, check: false, cli: false }),

@@ -271,7 +271,7 @@ export const names: readonly string[] = [
   "web.connect",
   "web.connect.dc1",
   "web.ingress",
-  // Omits virtual IPs assigned by the mesh, which do not exist here (docs/from-consul/api-differences.md).
+  // Omits virtual IPs assigned by the mesh, which do not exist here.
   ...(
     "one.connect own.connect native.connect x.one.connect _one._tcp.connect one.connect.dc1.dc one.connect.p1.peer " +
     "one.ingress gone.ingress x.one.ingress one.ingress.dc2 gone.virtual " +

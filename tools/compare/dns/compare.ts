@@ -80,7 +80,7 @@ export function normalize(bytes: Uint8Array | undefined, { isChoice, isUneven }:
 }
 
 /**
- * Returns one line per unexpected difference. Ignores the intended ones (docs/from-consul/api-differences.md): names
+ * Returns one line per unexpected difference. Ignores the intended ones: names
  * outside the domain get SERVFAIL, a truncated response keeps its OPT record, and the answer limit applies only to
  * instances. `intended` covers those about zones and CNAME targets.
  */

@@ -4,7 +4,7 @@
  *     bun tools/compare/dns/main.ts --peer PROGRAM [--only TEXT] [--settings NAME] [--role leader|follower|client]
  *
  * Order, serial numbers and the choice of instances may differ; codes, flags, sections and sizes may not. Intended
- * differences are in docs/from-consul/api-differences.md. Exits 1 on any other.
+ * differences are in `compare.ts`. Exits 1 on any other.
  */
 import { createSocket } from "node:dgram";
 import { join } from "node:path";
@@ -106,7 +106,7 @@ function unusualDatagrams(): readonly (readonly [string, Uint8Array])[] {
   for (const at of [5, 7, 9, 11]) {
     for (const count of [0, 1, 2, 3]) odd.push([`count at ${at} is ${count}`, plain.with(at, count)]);
   }
-  // Skips length 12 and the end of the name, which get FORMERR here (docs/from-consul/api-differences.md).
+  // Skips length 12 and the end of the name, which get FORMERR here.
   for (let length = 1; length < plain.length - 4; length += 3)
     odd.push([`cut at ${length}`, plain.slice(0, length)]);
   const edns = encoded({ name: "one.service.consul.", type: dnsType.A, way: "udp", ednsBytes: 1232 });
@@ -160,7 +160,7 @@ interface Setup {
   readonly domains: readonly string[];
   /** `udp_answer_limit`, 8 at most. */
   readonly plainLimit: number;
-  /** Names to which Consul does not respond (docs/from-consul/api-differences.md). */
+  /** Names to which Consul does not respond. */
   readonly unanswered?: RegExp;
 }
 
