@@ -22,7 +22,7 @@ what this page says about a [command](#commands).
 - Flags go after the command and before its arguments. \`--\` ends the flags.
 - A command that takes no arguments ignores stray ones, and all flags after them. It warns on standard error and names
   the likely cause: \`-local false\`, a pasted \`–\` or curly quotes.
-- The help marks repeatable flags.
+- You can repeat a flag if its description says so.
 - In \`lock\`, \`queue run\`, \`watch\` and \`exec\`, all words after the child's name belong to the child, including \`-h\`
   and \`--\`. One \`--\` may precede that name. \`connect envoy\` passes the words after \`--\` to Envoy.
 
@@ -70,7 +70,8 @@ pipe or a socket, such as \`/dev/stdout\`.
 
 ## JSON output
 
-Every command that lists or reads accepts \`-format=json\`, and then prints one JSON document:
+Every command that lists or reads accepts \`-format\`, and so do some that write. The default, \`pretty\`, prints text.
+With \`-format=json\`, the command prints one JSON document:
 
 \`\`\`console
 $ proconsul kv get -format=json -keys redis/

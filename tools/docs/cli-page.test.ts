@@ -18,3 +18,10 @@ test("the introduction has every connection flag, in a row with its environment 
     expect(row, name).toContain(/\[(\w+)\]/u.exec(help)?.[1] ?? name);
   }
 });
+
+test("a shared flag is described once, and linked from its commands", async () => {
+  const page = await cliPage();
+  expect(page.match(/^\| `-sites=/gmu)).toHaveLength(1);
+  expect(page).toContain("[`-sites`](#sites)");
+  expect(page).toContain("[`-format`](#json-output)");
+});

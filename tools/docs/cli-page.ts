@@ -1,7 +1,10 @@
 /** Generates docs/reference/cli.md from the command definitions. */
+import { printFlags } from "../../src/cli/commands/acl/flags.ts";
+import { sitesFlags } from "../../src/cli/commands/sites/flags.ts";
 import { isGroupName, registry } from "../../src/cli/registry.ts";
 import { agentPage } from "../../src/config/agent-flags.ts";
 import { describeFlag, flagsIn, flagSyntax, wrapText } from "../../src/lib/go/flag-help.ts";
+import type { Flag, FlagTable } from "../../src/lib/go/flag-table.ts";
 import { paragraphsOf, type HelpPage } from "../../src/lib/go/help-page.ts";
 import { cliIntroduction } from "./cli-introduction.ts";
 import { notesOf } from "./notes.ts";
@@ -38,6 +41,13 @@ const guides: Readonly<Record<string, string>> = {
   watch: "[Watches](../build/watches.md)",
 };
 
+/** Flags that many commands share, by the section that describes them. The introduction describes `-format`. */
+const sharedFlags: Readonly<Record<string, FlagTable>> = {
+  "json-output": { format: printFlags.format },
+  acl: { meta: printFlags.meta },
+  sites: sitesFlags,
+};
+
 /** A quoted phrase, or a word without its surrounding punctuation. */
 const tokenPattern = /"[^"]*"|(?<=^|\s)'[^']*'|[^\s("]*[^\s.,;:)"]/gu;
 /** Flags, and text that Markdown or the site would interpret. */
@@ -65,6 +75,29 @@ function exitCodesOf({ exitCodes = {} }: HelpPage): string {
     .join(" · ");
 }
 
+type NamedFlag = readonly [name: string, flag: Flag<unknown>];
+
+function flagTableOf(flags: readonly NamedFlag[]): string {
+  return tableOf(
+    ["Flag", "Meaning"],
+    flags.map(([name, flag]) => [`\`${flagSyntax(name, flag)}\``, markdownOf(describeFlag(flag))]),
+  );
+}
+
+/** Renders a command's own flags as a table, and its shared flags as links. */
+function flagBlocksOf(flags: readonly NamedFlag[]): readonly string[] {
+  const anchorOf = ([name, flag]: NamedFlag): string | undefined =>
+    Object.entries(sharedFlags).find(([, table]) => table[name] === flag)?.[0];
+  const own = flags.filter((flag) => anchorOf(flag) === undefined);
+  const links = flags
+    .filter((flag) => !own.includes(flag))
+    .map((flag) => `[\`-${flag[0]}\`](#${anchorOf(flag) ?? ""})`);
+  return [
+    ...(own.length === 0 ? [] : [flagTableOf(own)]),
+    ...(links.length === 0 ? [] : [`Shared flags: ${links.join(", ")}`]),
+  ];
+}
+
 function sectionOf({ name, page }: Documented): string {
   const isGroup = isGroupName(name);
   const [summary = "", ...rest] = paragraphsOf(page, "proconsul").map((paragraph) =>
@@ -74,17 +107,17 @@ function sectionOf({ name, page }: Documented): string {
   );
   // The configuration reference has the agent's flags beside their keys.
   const flags = page === agentPage ? [] : flagsIn(page.flags, "command");
-  const rows = flags.map(([flagName, flag]) => [
-    `\`${flagSyntax(flagName, flag)}\``,
-    markdownOf(describeFlag(flag)),
-  ]);
+  const shared = sharedFlags[name];
   return [
     `${name.includes(" ") ? "###" : "##"} ${name}`,
     ...(isGroup ? [] : [`\`proconsul ${page.usage}\``]),
     summary,
     ...rest,
     ...(page.exitCodes === undefined ? [] : ["It has [exit codes](#exit-codes) of its own."]),
-    ...(rows.length === 0 ? [] : [tableOf(["Flag", "Meaning"], rows)]),
+    ...flagBlocksOf(flags),
+    ...(shared === undefined
+      ? []
+      : ["Its subcommands share these flags:", flagTableOf(flagsIn(shared, "command"))]),
     ...(name in guides ? [`See ${guides[name]}.`] : []),
     ...notesOf("cli", name).map((note) => note.trimEnd()),
   ].join("\n\n");

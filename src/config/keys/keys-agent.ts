@@ -30,7 +30,7 @@ export const agentKeys = [
   ["skip_leave_on_interrupt", "bool", unset, "restart", "SkipLeaveOnInt",
     "Skips the graceful leave on SIGINT. Defaults to true on servers and false on clients."],
   ["quorum_wait_time", "duration", "20s", "restart", "",
-    "Time for which a server delays a stop or leave that would cost the quorum; it starts again once if a missing server returns. After it, a signal stops the server and a leave is refused. `0s` disables the check."],
+    "Time for which a server delays a stop or leave that would cost the quorum. The wait restarts once if a missing server returns. When it is over, a signal stops the server, but a leave is refused. `0s` disables the check."],
   ["rejoin_after_leave", "bool", false, "restart", "RejoinAfterLeave",
     "Rejoins the cluster at startup, even after a previous leave.", "rejoin"],
   ["retry_join", "strings", [], "restart", "RetryJoinLAN",

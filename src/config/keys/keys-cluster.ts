@@ -10,7 +10,7 @@ export const clusterKeys = [
   ["raft_protocol", "int", 3, "restart", "RaftProtocol",
     "Raft protocol version. Servers always use 3; a lower value logs a warning.", "raft-protocol"],
   ["raft_snapshot_threshold", "int", 16384, "reload", "RaftSnapshotThreshold",
-    "Number of new log entries that triggers a snapshot. Their size also does, unless this is above the default. So does low disk space."],
+    "Number of new log entries that triggers a snapshot. Large entries trigger one sooner, unless you raise this above the default. Low disk space also triggers one."],
   ["raft_snapshot_interval", "duration", "30s", "reload", "RaftSnapshotInterval",
     "Interval at which a server checks whether to take a snapshot."],
   ["raft_trailing_logs", "int", 10240, "reload", "RaftTrailingLogs",

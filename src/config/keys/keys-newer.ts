@@ -8,7 +8,7 @@ export const newerKeys = [
   ["acl.tokens.dns", "string", unset, inTokenFile("dns"), "",
     "Token for DNS queries. Defaults to `acl.tokens.default`."],
   ["default_intention_policy", "string", unset, "restart", "",
-    "Decision when no intention matches: `allow` or `deny`. If unset, `acl.default_policy`. Without ACLs, only Envoy follows that."],
+    "Decision when no intention matches: `allow` or `deny`. If unset, `acl.default_policy` decides. With ACLs disabled, only Envoy applies that fallback, while the built-in proxy and native applications allow."],
   ["disable_kv_key_validation", "bool", unset, "restart", "",
     "`false` rejects writes of KV keys with white space at either end, and new keys with a `.` or `..` segment. `true` accepts both. If unset, only such segments are rejected."],
   ["http_config.read_timeout", "duration", unset, "restart", "",

@@ -41,9 +41,11 @@ import {
   near,
   nodeMeta,
   pages,
+  passing,
   peer,
   reads,
   tags,
+  timestamps,
 } from "./parameters.ts";
 import { rpc, servedBy, parsedRpc } from "./rpc-operation.ts";
 import {
@@ -221,20 +223,8 @@ export const catalogApi = area(
   },
 );
 
-const timestamps = {
-  timestamps: flag(
-    "Adds `LastTransition` to each check: the time of its last status change, by the leader's clock.",
-  ),
-} as const;
 const checks = { ...reads, ...peer, ...filter, ...timestamps, ...pages } as const;
-const healthy = {
-  ...instances,
-  passing: flag(
-    "Returns only instances whose checks are all passing, and those that a " +
-      "[minimum healthy share](../build/health-checks.md#minimum-healthy-share) keeps.",
-  ),
-  ...timestamps,
-} as const;
+const healthy = { ...instances, ...passing, ...timestamps } as const;
 
 const checkList = {
   ...discovery,

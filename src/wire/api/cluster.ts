@@ -189,7 +189,7 @@ export const operatorApi = area(
           "Checks whether a server of Consul 1.16 or the previous release could join now. A Proconsul extension.",
         query: {
           ...datacenter,
-          to: text("Release to go back to: `consul` (the default), or a version such as `1.0.0-rc.4`."),
+          to: text("Release to go back to: `consul` (the default), or the version of a Proconsul release."),
         },
         request: { To: "?to" },
         response: RollbackVerdict,

@@ -44,7 +44,7 @@ import {
   integerParameter,
   required,
 } from "./operation.ts";
-import { consistency, datacenter, pages, reads } from "./parameters.ts";
+import { consistency, datacenter, idempotency, pages, reads } from "./parameters.ts";
 import { parsedRpc, rpc, servedBy } from "./rpc-operation.ts";
 import { txnDetails } from "./details/txn.ts";
 import { EntryWithItem } from "../queues/item-copy.ts";
@@ -65,15 +65,6 @@ const ranges = {
   at: text("Reads the keys as they were at this index, or at the `latest` one."),
 } as const;
 
-const idempotencyRules =
-  "Up to 128 characters, unique among all tokens of the namespace; " +
-  "see [Retries](../build/retries.md). A repetition gets 422 if it differs, has `get` or " +
-  "catalog operations, or its results are no longer stored. An older agent or server on the request's path ignores the key.";
-const repetition = {
-  "idempotency-age": duration(
-    "Marks a repetition, with the time since the first attempt. It gets 500 if the servers [may have forgotten its key](../build/retries.md#limits).",
-  ),
-} as const;
 const historyPage = "see [Key history](../build/kv.md#history)";
 const versions = list(KeyVersion);
 const history = {
@@ -130,7 +121,7 @@ export const kvApi = area(
             "Deletes the key after this duration. With `cas`, `keep` leaves its expiry as it is; see [Key TTLs](../build/kv.md#key-ttls).",
           ),
           renew: duration(
-            "Gives a key that has a TTL this new one, without its value and without waking watchers.",
+            "Sets a new TTL on a key that already has one. The value stays, and watchers are not woken.",
           ),
           queue: duration(
             "With `acquire`: waits this long, in order of arrival; see [Fair locks](../build/locks.md#fair-locks).",
@@ -142,9 +133,9 @@ export const kvApi = area(
           limit: integerParameter("With `queue`: acquires one of this many slots of a semaphore."),
           add: integerParameter("Adds this integer to the key's value, and returns the sum.", int),
           "idempotency-key": text(
-            `Applies a repeated request once. \`acquire\`, \`release\` and \`renew\` ignore it, since a replayed response would report a lock or a TTL that has ended. ${idempotencyRules}`,
+            "Applies a repeated request once; see [Retries](../build/retries.md). `acquire`, `release` and `renew` ignore it, since a replayed response would report a lock or a TTL that has ended.",
           ),
-          ...repetition,
+          "idempotency-age": idempotency["idempotency-age"],
           delay: duration("With `sequence`: no worker gets the item for this long, at most `8760h`."),
           sequence: flag(
             "Creates a key with this prefix that sorts after all earlier ones, and returns its name.",
@@ -163,8 +154,7 @@ export const kvApi = area(
           ...datacenter,
           recurse: destructive(flag("Deletes all keys with this prefix.")),
           cas: integerParameter("Check-and-set: deletes only if the key's `ModifyIndex` equals this value."),
-          "idempotency-key": text(`Applies a repeated request once. ${idempotencyRules}`),
-          ...repetition,
+          ...idempotency,
         },
         response: bool,
       },
@@ -181,7 +171,7 @@ export const kvHistoryApi = area(
     "/v1/kv-history/revert": {
       PUT: parsedRpc(kvsRevert, {
         summary:
-          "Restores a version of a key; a deletion deletes it. Returns `false` if the check-and-set fails.",
+          "Restores a version of a key, or deletes the key if that version is a deletion. Returns `false` if the check-and-set fails.",
         query: {
           ...datacenter,
           key: required(text("The key.")),
@@ -258,8 +248,7 @@ export const txnApi = area(
         query: {
           ...datacenter,
           ...consistency,
-          "idempotency-key": text(`Applies a repeated request once. ${idempotencyRules}`),
-          ...repetition,
+          ...idempotency,
         },
         body: {
           name: "TxnBody",

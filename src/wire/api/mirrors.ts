@@ -57,7 +57,7 @@ export const mirrorApi = area(
       PUT: parsedRpc(mirrorWrite, {
         ...writing,
         summary: "Creates or replaces a mirror. The source need not be reachable.",
-        details: `* An absent \`Token\` or \`PrivateKey\` keeps the stored one. A new address or source namespace, or more of the source's keys, need them again.
+        details: `* An absent \`Token\` or \`PrivateKey\` keeps the stored one. Send them again if you change the address or the source namespace, or copy more of the source's keys.
 * Status 409 means that \`cas\` does not match, that the target overlaps another mirror's, or that it feeds the source.
 * The mirror then compares all keys again. A paused one stays paused.`,
         query: {

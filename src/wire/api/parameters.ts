@@ -50,5 +50,31 @@ export const nodeMeta = {
   "node-meta": texts("Filters by node metadata, given as `key:value`."),
 } as const;
 
+export const passing = {
+  passing: flag(
+    "Returns only instances whose checks are all passing, and those that a " +
+      "[minimum healthy share](../build/health-checks.md#minimum-healthy-share) keeps.",
+  ),
+} as const;
+
+export const timestamps = {
+  timestamps: flag(
+    "Adds `LastTransition` to each check: the time of its last status change, by the leader's clock.",
+  ),
+} as const;
+
+/** Accepted by writes of keys and by transactions. */
+export const idempotency = {
+  "idempotency-key": text(
+    "Applies a repeated request once; see [Retries](../build/retries.md). The key has up to 128 characters, and must be " +
+      "unique among all tokens of the namespace. A retry gets status 422 if it differs from the first request, if it has " +
+      "`get` or catalog operations, or if its results are no longer stored. An older agent or server on the request's path ignores the key.",
+  ),
+  "idempotency-age": duration(
+    "Marks the request as a retry, and gives the time since the first attempt. It gets status 500 if the servers " +
+      "[may have forgotten its key](../build/retries.md#limits).",
+  ),
+} as const;
+
 /** Parameters of blocking queries against server state. */
 export const reads = { ...datacenter, ...consistency, ...blocking } as const;

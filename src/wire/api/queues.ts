@@ -14,7 +14,9 @@ const deadLetters = {
   ...queueRefusals,
   query: {
     ...datacenter,
-    recurse: destructive(flag("Takes the key as a queue's prefix, and handles all its dead letters.")),
+    recurse: destructive(
+      flag("Treats the key as a queue's prefix, and applies to all dead letters of that queue."),
+    ),
   },
   response: uint,
   reply: "Count",

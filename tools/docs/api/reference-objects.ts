@@ -3,13 +3,14 @@ import { assert } from "../../../src/lib/assert.ts";
 import type { Codec, ScalarKind } from "../../../src/wire/schema/codec.ts";
 import { bareName } from "../../../src/wire/schema/struct.ts";
 import { configStructs } from "../../../src/wire/structs/config/entry.ts";
+import { collectSections } from "../config-entries/objects.ts";
 import { fieldDoc } from "./field-docs/lookup.ts";
 import type { UnionContent } from "../../../src/wire/api/operation.ts";
 import { formOf, type StructForm } from "../../../src/wire/api/schema-registry.ts";
 
 const scalarNames: Readonly<Record<ScalarKind, string>> = {
   text: "string",
-  bool: "`true` or `false`",
+  bool: "boolean",
   int: "number",
   float: "number",
   duration: "duration",
@@ -40,7 +41,37 @@ function configEntryLink({ name, members }: StructForm): string {
 
 const configForms = new Set(configStructs.map(formOf));
 
-/** Collects the structs that the page refers to. Config entries link to their own reference instead. */
+/** Headings in `config-entries.md` of the structs that config entries contain, by their members. */
+const configObjects = new Map(
+  collectSections().flatMap(({ nested }) => nested.map(({ members, title }) => [members, title] as const)),
+);
+
+/** Types of the fields that the page describes once. */
+const commonFields: ReadonlyMap<string, string> = new Map([
+  ["Namespace", "string"],
+  ["Partition", "string"],
+  ["PeerName", "string"],
+  ["CreateIndex", "number"],
+  ["ModifyIndex", "number"],
+]);
+
+type FieldRow = readonly [name: string, type: string, description: string];
+
+const isCommon = ([name, type, description]: FieldRow): boolean =>
+  commonFields.get(name) === type && description === fieldDoc("*", name);
+
+function tableOf(rows: readonly FieldRow[]): string {
+  const lines = rows.map(
+    ([name, type, description]) => `| ${code(name)} | ${type} | ${cell(description)} |\n`,
+  );
+  return `| Field | Type | Description |\n|---|---|---|\n${lines.join("")}`;
+}
+
+export function commonFieldsTable(): string {
+  return tableOf([...commonFields].map(([name, type]) => [name, type, fieldDoc("*", name) ?? ""]));
+}
+
+/** Collects the structs that the page refers to. Config entries and their parts link to their own reference instead. */
 export class ObjectRegistry {
   readonly #structs = new Map<string, StructForm>();
   readonly #unions = new Map<string, readonly Codec<unknown>[]>();
@@ -57,6 +88,8 @@ export class ObjectRegistry {
     if (form.kind !== "struct")
       return form.only === undefined ? scalarNames[form.kind] : code(`"${form.only}"`);
     if (configForms.has(form)) return configEntryLink(form);
+    const title = configObjects.get(form.members);
+    if (title !== undefined) return `[${title}](config-entries.md#${title.toLowerCase()})`;
     this.#structs.set(bareName(form.name), form);
     return linkTo(bareName(form.name));
   }
@@ -76,10 +109,16 @@ export class ObjectRegistry {
 
   #fieldTable(struct: string, { members }: StructForm): string {
     if (members.length === 0) return "Has no fields.\n";
-    const rows = members.map(
-      ({ name, codec }) =>
-        `| ${code(name)} | ${this.nameOf(codec)} | ${cell(fieldDoc(struct, name) ?? "")} |\n`,
-    );
-    return `| Field | Type | Description |\n|---|---|---|\n${rows.join("")}`;
+    const rows = members.map(({ name, codec }): FieldRow => [
+      name,
+      this.nameOf(codec),
+      fieldDoc(struct, name) ?? "",
+    ]);
+    const specific = rows.filter((row) => !isCommon(row));
+    const common = rows.filter(isCommon).map(([name]) => code(name));
+    return [
+      ...(specific.length === 0 ? [] : [tableOf(specific)]),
+      ...(common.length === 0 ? [] : [`[Common fields](#common-fields): ${common.join(", ")}\n`]),
+    ].join("\n");
   }
 }

@@ -40,3 +40,15 @@ test("config entries link to their own reference", () => {
   expect(referencePage()).toContain("[`service-defaults`](config-entries.md#service-defaults)");
   expect(objects.map(({ name }) => name)).not.toContain("ServiceConfigEntry");
 });
+
+test("the parts of config entries link there too", () => {
+  expect(referencePage()).toContain("[MeshGatewayConfig](config-entries.md#meshgatewayconfig)");
+  expect(objects.map(({ name }) => name)).not.toContain("MeshGatewayConfig");
+});
+
+test("an object only names a common field, unless the field has another meaning there", () => {
+  const sectionOf = (wanted: string): string => objects.find(({ name }) => name === wanted)?.section ?? "";
+  expect(sectionOf("DirEntry")).toMatch(/^\[Common fields\].*`ModifyIndex`/mu);
+  expect(sectionOf("DirEntry")).not.toContain("| `ModifyIndex` |");
+  expect(sectionOf("MirrorFeed")).toContain("| `Namespace` |");
+});

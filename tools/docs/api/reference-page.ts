@@ -1,4 +1,6 @@
 /** Generates `docs/reference/http-api.md` from the API table. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import {
   isOpaqueContent,
   isUnionContent,
@@ -8,12 +10,12 @@ import {
 } from "../../../src/wire/api/operation.ts";
 import * as groups from "../../../src/wire/api/parameters.ts";
 import { notesOf } from "../notes.ts";
-import { cell, code, ObjectRegistry } from "./reference-objects.ts";
+import { cell, code, commonFieldsTable, ObjectRegistry } from "./reference-objects.ts";
 import { areas, entriesOf, type Entry } from "../../../src/wire/api/table.ts";
 
 const introduction = `# HTTP API
 
-<!-- Generated from src/wire/api and tools/docs/notes by \`UPDATE_DOCS=1 bun test tools/docs/api/reference-page.test.ts\`. Do not edit. -->
+<!-- Generated from src/wire/api and tools/docs by \`UPDATE_DOCS=1 bun test tools/docs/api/reference-page.test.ts\`. Do not edit. -->
 
 Every agent serves the HTTP API on port 8500. It is compatible with Consul 1.16, so Consul's client libraries work.
 
@@ -22,9 +24,8 @@ curl -X PUT -d blue 'http://127.0.0.1:8500/v1/kv/app/color'
 curl 'http://127.0.0.1:8500/v1/kv/app/color?raw'
 \`\`\`
 
-The API is also described as an OpenAPI 3.1 document at \`GET /v1/openapi.json\`. openapi-python-client and oapi-codegen 2.9
-generate clients from it. For snapshots, the first needs \`content_type_overrides\` to map \`application/x-gzip\` to
-\`application/octet-stream\`. It also expects JSON from a key's read, so decode \`Value\` instead of using \`raw\`.
+To repeat a write after a timeout, see [Retries](../build/retries.md). To wait for a change, see [Watches](../build/watches.md).
+To generate a client, use the [OpenAPI document](#openapi).
 
 * **Path parameters** are percent-encoded: a space is \`%20\`.
 * **Request and response bodies** are JSON unless noted otherwise. \`?pretty\` indents the response.
@@ -54,7 +55,12 @@ const groupTitles: readonly (readonly [title: string, parameters: Parameters])[]
     "Filtering, sorting and pagination",
     { ...groups.filter, ...groups.nodeMeta, ...groups.near, ...groups.pages },
   ],
+  [
+    "Catalog and health queries",
+    { ...groups.peer, ...groups.tags, ...groups.passing, ...groups.timestamps, ...groups.centralConfig },
+  ],
   ["Agent cache", groups.cached],
+  ["Idempotency keys", groups.idempotency],
 ];
 const shared: ReadonlySet<Parameter> = new Set(groupTitles.flatMap(([, all]) => Object.values(all)));
 
@@ -68,7 +74,12 @@ curl 'http://127.0.0.1:8500/v1/health/service/web?index=42&wait=1m'
 
 const objectsIntroduction = `Fields of request and response bodies. A duration is a string such as \`1m30s\` or a number of
 nanoseconds, and a time is an RFC 3339 string.
-`;
+
+### Common fields
+
+These fields have the same meaning in many objects. Each object names the ones that it has.
+
+${commonFieldsTable()}`;
 
 export function referencePage(): string {
   const objects = new ObjectRegistry();
@@ -80,6 +91,7 @@ export function referencePage(): string {
     introduction,
     `## Common parameters\n\n${groupTitles.map(groupText).join("\n")}`,
     ...notesOf("http-api", "Common parameters"),
+    readFileSync(join(import.meta.dirname, "request-values.md"), "utf8"),
     ...sections,
     `## Objects\n\n${objectsIntroduction}\n${objects.sections()}`,
     `## ACL permissions\n\n${permissionsTable()}`,

@@ -79,10 +79,10 @@ proconsul agent -config-dir=/etc/proconsul.d
 - On Linux, a template sees an interface without a carrier, such as an idle \`docker0\`, if it selects it by name or would
   otherwise find nothing. An address with a label, such as \`eth0:vip\`, matches both that and its interface's name.
   Bind and advertise addresses prefer an interface with a carrier.
-- At \`0.0.0.0\`, RPC and gossip also listen on IPv6 if any advertised address is IPv6. \`client_addr\` does so only if
+- If they bind to \`0.0.0.0\`, RPC and gossip also listen on IPv6 if any advertised address is IPv6. \`client_addr\` does so only if
   \`bind_addr\` is \`0.0.0.0\` and \`advertise_addr\` is IPv6. \`::\` always serves both families.
-- At a wildcard, DNS replies from the address that was asked, for up to 256 addresses of the host's interfaces. It
-  notices a new one within three seconds, or later if the host has over 100.
+- If DNS binds to a wildcard address, it replies from the address that was queried. This works for up to 256 addresses.
+  The agent notices a new address within three seconds, or later if the host has over 100.
 - \`null\` is treated as unset, and an empty file as \`{}\`.
 
 ## Precedence
@@ -105,7 +105,7 @@ The Reload column of the tables below shows when a change takes effect.
 |---|---|
 | yes | \`proconsul reload\` or SIGHUP applies the change |
 | no | the change requires a restart |
-| reload or restart, unless stored | that applies the change only [until a value is stored](#stored-settings) |
+| reload or restart, unless stored | a reload or restart applies the change only [until a value is stored](#stored-settings) |
 | fixed | the key is accepted, but the agent sets the value itself |
 | no effect | the key is accepted and validated, but ignored in this version; the agent logs a warning |
 
@@ -115,7 +115,7 @@ be reopened, the reload fails and changes nothing.
 ## Stored settings
 
 Once these keys have a stored value, neither a reload nor a restart changes it. If a file or a flag sets another value,
-the agent warns once, at its start or at a reload, and shows neither value. Only servers compare what the log stores.
+the agent warns once, at its start or at a reload, and shows neither value. For values that the log stores, only servers warn.
 
 ${storedTable()}
 ## Development mode

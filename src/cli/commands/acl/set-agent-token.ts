@@ -45,13 +45,15 @@ The token is lost on restart unless enable_token_persistence is set. TOKEN may b
 
 TYPE selects what the agent uses the token for:
 
-  default      requests without a token
-  dns          DNS queries; falls back to the default token
-  agent        internal operations, such as anti-entropy; falls back to the default token
-  recovery     access to this agent while the servers are unreachable
-  replication  ACL replication from the primary datacenter
-  config_file_service_registration
-               services and checks in configuration files that have no token of their own`,
+    default      requests without a token
+    dns          DNS queries; falls back to the default token
+    agent        internal operations, such as anti-entropy; falls back to
+                 the default token
+    recovery     access to this agent while the servers are unreachable
+    replication  ACL replication from the primary datacenter
+    config_file_service_registration
+                 services and checks in configuration files that have no
+                 token of their own`,
   flags: { ...clientFlags, ...serverFlags },
   run: async (context) => {
     const [type, text, ...rest] = context.args;

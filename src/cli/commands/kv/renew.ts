@@ -5,7 +5,7 @@ import { connectForCoordination, keyFlags, optionalMs } from "../locks/options.t
 
 export const kvRenewCommand = defineCommand({
   usage: "kv renew [options] KEY",
-  about: `Gives a key that has a TTL a new one, without its value and without waking its watchers.
+  about: `Sets a new TTL on a key that already has one, without changing its value or waking its watchers.
 
     $ {program} kv renew -ttl=30s deploy/running
 

@@ -48,7 +48,7 @@ directories are skipped. Symbolic links are followed, and must stay within DIR.
 One run can change 25,000 keys with 56 MiB; on Consul, as many as fit a transaction. Nothing is
 written if a key to be changed is locked or is written by someone else meanwhile. An updated key
 keeps its flags and loses its TTL. If the cluster cannot report which keys are counters, -prune
-takes a value that is just an integer, without a line feed, for one.`,
+treats a key as a counter if its value is an integer without a line feed.`,
   exitCodes: { 0: "success", 1: "error", [driftExit]: "with -check, the keys differ from the files" },
   flags,
   run: async (context) => {

@@ -160,8 +160,8 @@ export const mirrorUpdateCommand = defineCommand({
     $ {program} mirror update -source-token-file=new.token config
 
 -from and -exclude replace the stored lists, and an empty value removes a setting; for the delay, pass
--delay=0s. A new address or source namespace, or more of the source's keys, need the token and the client
-key again.`,
+-delay=0s. Pass the token and the client key again if you change the address or the source namespace, or copy
+more of the source's keys.`,
   exitCodes,
   flags,
   run: async (context) => {

@@ -32,7 +32,7 @@ verify, and names the histories that the previous release discards. With -format
   flags: {
     ...clientFlags,
     format: formatFlag,
-    to: stringFlag("Release to go back to: consul, or a version such as 1.0.0-rc.4.", {
+    to: stringFlag("Release to go back to: consul, or the version of a Proconsul release.", {
       initial: "consul",
     }),
   },

@@ -10,7 +10,7 @@ export const checkDetails = `These rules apply to the checks in configuration fi
   local host.
 * If a proxy variable is not a valid address, the agent logs a warning at startup. As in Go, most such values make the
   requests fail, and a few, such as one with a bad \`%\` escape, are ignored. The warning says which applies.
-* Like Go's client, HTTP checks tolerate bare line feeds, folded header lines and up to 10 MiB of headers. The output is
+* Like Go's client, HTTP checks tolerate lines that end without a carriage return, folded header lines and up to 10 MiB of headers. The output is
   the end of the body, decompressed from gzip, deflate, Brotli or (except under Node 20) Zstandard.
 * \`Timeout\` includes the body: one that stalls or never ends is critical. If the server closes the connection before
   the end of the body, the status code decides.
@@ -42,7 +42,7 @@ service that owned the check then.
 | more than 8 MiB in all | the older half goes, whichever checks it belongs to |
 | output beyond 1,024 bytes | it ends in \`…\` |
 | registration, deregistration, maintenance | they change no check's status. A removed check's transitions stay |
-| the outputs of a deregistered check, instance or node | \`Output\` becomes empty. Outputs stay if the node only leaves or fails, or if 1.0.0-rc.4 or earlier recorded them |
+| the outputs of a deregistered check, instance or node | \`Output\` becomes empty. Outputs stay if the node only leaves or fails |
 | changes that an agent could not report | an agent without a leader sends only its latest status afterwards |
 | the time of a change by a \`session\` check | unless the session was destroyed or expired |
 | checks imported from a peer | ask the peer |`;

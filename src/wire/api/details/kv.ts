@@ -52,8 +52,8 @@ These reads can block. Their header \`X-Proconsul-History\` is \`on\` if earlier
 changes are listed, \`off\`, or \`mixed-cluster\`.`;
 
 export const keyWriteDetails = `\`ttl\` is at least one millisecond, and works with \`cas\`, \`acquire\` and \`release\`.
-After an election, each key has at least 10 seconds, plus the time that it had left at the last KV write, up to 5
-minutes. It can therefore outlive its \`ExpiresAt\`.`;
+After an election, no key expires for 10 seconds. In addition, each key gets back up to 5 minutes of the time that it had
+left at the last KV write. A key can therefore outlive its \`ExpiresAt\`.`;
 
 export const keyHistoryLimitsDetails = `| Field | Default | Meaning |
 |---|---|---|
@@ -86,4 +86,5 @@ acquisition, that is the fencing token.
 | 429 | 1,024 sessions already hold or await the key. |
 | 501 | A server does not support \`queue\`, \`add\`, \`sequence\` or \`renew\`. |
 
-An agent that lacks these parameters ignores them and writes the body. \`GET /v1/status/coordination\` detects it.`;
+An agent that does not support these parameters ignores them and writes the body. To check for support first, call
+\`GET /v1/status/coordination\`.`;

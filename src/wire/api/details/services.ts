@@ -66,7 +66,7 @@ export const leaseDetails = `| Field | Meaning |
 * \`Service.ID\` defaults to the name. If a process on another port holds that ID, it defaults to \`NAME-PORT\`, so use the
   \`ID\` of the response. Processes that share a node and a port need IDs of their own.
 * The lease's ID is a URL path, so it has no empty, \`.\` or \`..\` segment.
-* Status 409 refuses an agent's node, and an ID that belongs to another service or has no lease.`;
+* Status 409 means that the node has an agent, or that the ID belongs to another service or has no lease.`;
 
 export const ownershipDetails = `\`Why\` and \`Advice\` explain the result in words. A service that the token cannot read is reported as absent.
 

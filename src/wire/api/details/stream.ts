@@ -7,8 +7,8 @@ export const streamDetails = `* An event has \`op\`, \`topic\`, \`index\`, \`sna
 * A check that leaves the state of a \`checks:\` topic is deleted. Transitions are only added. When a service gets an
   instance on another node, its stream omits that node's earlier transitions.
 * The rows of \`activity\` are those of \`/v1/activity\`. They too are only added.
-* An event ID is an index, followed by parts that identify the cluster, your permissions and the last user event. A bare
-  index, such as a list's \`X-Consul-Index\`, works too, but skips the checks of cluster and permissions. When one write
+* An event ID is an index, followed by parts that identify the cluster, your permissions and the last user event. An index
+  alone, such as a list's \`X-Consul-Index\`, works too, but skips the checks of cluster and permissions. When one write
   produces several events, only the last has the ID.
 * After 15 seconds without a change, the stream sends a comment with the ID. If a server times out, the agent retries
   until the stream has been silent for 30 seconds.

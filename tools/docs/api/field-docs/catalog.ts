@@ -81,7 +81,7 @@ Temperature: Sampling temperature.
 ID CheckID: Check ID, unique on its node.
 Name: Name of the check.
 Status: 'passing', 'warning' or 'critical'. A new check is critical by default.
-Notes: Free text for people.
+Notes: Free-form notes.
 Output: Output of the last run or update.
 Type: Check type, such as 'http', 'tcp' or 'ttl'.
 Definition: Settings with which the check runs.
@@ -129,8 +129,8 @@ Checks: Its health checks.
 Nodes: Health counts of the nodes.
 Services: Health counts by service.
 Checks: Health counts by check.
-Name: Name of what is counted.
-Total: Number of all.
+Name: Name of the counted item.
+Total: Total number.
 Passing: Number that pass.
 Warning: Number that warn.
 Critical: Number that are critical.
@@ -168,7 +168,7 @@ Agent: State of the agent on its node.
 Owner: Owner of the registration.
 Source: Origin of the registration.
 ComesBack: True if the instance returns after it is deregistered.
-Why: Explanation for people.
+Why: Human-readable explanation.
 Advice: Steps that remove the instance for good.
 KeptByFloor: Present if the instance is failing, but a minimum healthy share keeps it in discovery.
 Drain: Present if the instance is drained, or would be on its return.
@@ -201,7 +201,7 @@ Index: Raft index of the change.
 [HealthFloor HealthFloorSetting KeptInstance]
 MinHealthyPercent: Share of the instances that discovery returns at least, from 1 to 100.
 Instances: Number of instances that are not in maintenance.
-Passing: Number of those whose checks are all passing.
+Passing: Number of these instances whose checks are all passing.
 Kept: Failing instances that discovery returns, best first.
 Status: Worst status of the instance's checks.
 

@@ -4,9 +4,9 @@ export const common = `
 CreateIndex: Raft index at which it was created.
 ModifyIndex: Raft index of its last change, for check-and-set.
 Hash: Hash of its content, set by the servers.
-Description: Free text for people.
+Description: Free-form description.
 Meta: Key-value metadata.
-Namespace: Namespace. A row omits the default one, unless the request names it.
+Namespace: Namespace. Responses omit 'default', unless the request names it.
 Partition: Admin partition; only the default one exists.
 Datacenter: Name of the datacenter.
 Node: Name of the node.
@@ -143,10 +143,10 @@ Checks: Health checks of the node and of the instance.
 
 [Session]
 ID: Session ID, assigned by the servers.
-Name: Name for people.
+Name: Human-readable name.
 Node: Node to which the session is bound. Defaults to the agent's.
 LockDelay: Time after invalidation during which its locks cannot be acquired. Defaults to 15 s.
-Behavior: Fate of its locked keys on invalidation: 'release' or 'delete'.
+Behavior: Action on its locked keys when the session ends: 'release' or 'delete'.
 TTL: The session is invalidated unless it is renewed within this duration.
 NodeChecks: IDs of the node checks whose failure invalidates the session. Defaults to 'serfHealth'.
 ServiceChecks: Service checks whose failure invalidates the session.

@@ -64,7 +64,7 @@ Conditions: Results of the last reconciliation.
 Type: Type of the condition, such as 'Accepted' or 'Bound'.
 Status: 'True', 'False' or 'Unknown'.
 Reason: Reason for programs.
-Message: Reason for people.
+Message: Human-readable reason.
 Resource: Config entry to which the condition refers.
 LastTransitionTime: Time of the last change.
 Kind: Kind of the config entry.

@@ -47,7 +47,7 @@ Time: Time at which the mirror stopped.
 Cluster: History ID of the cluster that the keys come from.
 Namespace: Their namespace in that cluster.
 Prefix: Their prefix in that cluster.
-Path: Their place below the requested prefix.
+Path: Their path below the requested prefix.
 State: 'paused', 'stopped' or 'failing' if the entry reports a mirror that should fill this range; otherwise absent.
 LagSeconds: Lag of that mirror.
 `;

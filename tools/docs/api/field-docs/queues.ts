@@ -34,7 +34,7 @@ Also: The outcome of each item in 'also', in order; absent if only the first ite
 [DeadLetter]
 Attempts: Number of failed attempts.
 Stalls: Number of claims that stalled; absent if none did.
-Reason: Cause of the last failed attempt, or the excess of stalls.
+Reason: Cause of the last failed attempt, or a note that the item stalled too often.
 Time: Time of the last failure.
 
 [EntryWithItem DeletedKey]

@@ -48,7 +48,7 @@ Diverged: True while the server rejects a leader whose log contradicts its snaps
 MayLackWrites: True on a leader that was elected after most voters had lost their logs, until the index is raised.
 SkippedCommands: Types of the log commands that the server has skipped, because it does not support them.
 Damage: The latest damage of stored data that the server's process has found; empty if none.
-DiskShort: True while the server lives on its reserve of disk space.
+DiskShort: True while the server has only its reserve of disk space left.
 HasCAKey: True if the server has the CA's key, and so renews its own certificate.
 DamageRepaired: True once that damage is repaired.
 LostWrites: Paths of the snapshots that the server saved before a leader overwrote its committed entries.
