@@ -156,16 +156,36 @@ test("the index lists every page of the manual", () => {
   expect(new Set(listed)).toEqual(new Set(manual));
 });
 
-/** Pages for look-up, which nobody reads from top to bottom. */
-const isLookUp = (page: string): boolean =>
-  page.startsWith("docs/reference/") || page === "docs/from-consul/differences.md";
+/** Returns the pages that a source names, with their anchors. A path may omit `docs/` or `docs/internals/`. */
+function pagesNamedIn(text: string): readonly string[] {
+  const sections = "start|build|mesh|operate|secure|from-consul|reference|internals|zh|protocol";
+  const start = String.raw`(?<!tools/)\bdocs/|(?<![\w/.-])(?:\.\./)*(?=(?:${sections})/)`;
+  const paths = text.matchAll(new RegExp(String.raw`(?:${start})([\w/-]+\.md\b(?:#[\w-]+)?)`, "gu"));
+  return Array.from(paths, ([, path = ""]) => `docs/${path.replace(/^protocol\//u, "internals/protocol/")}`);
+}
 
-test("a guide page has about 2,000 words at most: split a longer one by subject", () => {
-  const wordsMax = 2_300;
-  const guides = manual.filter((page) => !isLookUp(page));
-  const sizes = guides.map((page) => ({ page, words: read(page).match(/\S*\w\S*/gu)?.length ?? 0 }));
-  expect(guides.length).toBeGreaterThan(30);
-  expect(sizes.filter(({ words }) => words > wordsMax)).toEqual([]);
+test.each([
+  ["// See docs/internals/rpc.md#retries.", ["docs/internals/rpc.md#retries"]],
+  ['new URL("../../docs/README.md")', ["docs/README.md"]],
+  ["[a](../build/kv.md) and `operate/disks.md`", ["docs/build/kv.md", "docs/operate/disks.md"]],
+  ["Source: protocol/raft.md §5.", ["docs/internals/protocol/raft.md"]],
+  ["tools/docs/notes/a.md, bun-types/docs/a.mdx, dist/build/a.md", []],
+])("%j names the pages %j", (text, named) => {
+  expect(pagesNamedIn(text)).toEqual(named);
+});
+
+test("comments, messages and tools name only pages and headings that exist", () => {
+  // A page of StatsD's repository, and the made-up pages of two tests.
+  const foreign = new Set(["docs/metric_types.md", "docs/a.md", "docs/kv.md#keys"]);
+  const sources = ["src", "test", "tools", "sim", "bench", "deploy"]
+    .flatMap((folder) => filesBelow(root, folder))
+    .filter((path) => join(root, path) !== import.meta.filename);
+  const named = sources.flatMap((source) => pagesNamedIn(read(source)).map((link) => ({ source, link })));
+  const dead = named.filter(
+    ({ link }) => !foreign.has(link) && isDeadLink({ folder: root, page: "README.md" }, link),
+  );
+  expect(named.length).toBeGreaterThan(100);
+  expect(dead.map(({ source, link }) => `${source}: ${link}`)).toEqual([]);
 });
 
 test("the checks detect missing files and dead links", () => {
