@@ -23,6 +23,13 @@ test.each([
   ["/v1/acl/explain&accessor=12345678-secret", "/v1/acl/explain&accessor=12345678<hidden>"],
   ["/v1/acl/explain?accessor=12345678", "/v1/acl/explain?accessor=12345678"],
   ["/v1/acl/tokens", "/v1/acl/tokens"],
+  ["/v1/acl/tokens?filter=SecretID==%22a;b%22&stale", "/v1/acl/tokens?filter=<hidden>&stale"],
+  ["/v1/acl/tokens?dc=a;%46ilter=b&nofilter=c", "/v1/acl/tokens?dc=a;%46ilter=<hidden>&nofilter=c"],
+  ["/v1/acl/tokens&filter=SecretID==a", "/v1/acl/tokens&filter=<hidden>"],
+  ["/v1/acl/tokens?role=3f2b7a1c-0000-4000-8000-000000000001", "/v1/acl/tokens?role=3f2b7a1c<hidden>"],
+  ["/v1/kv/a&match=b?match=secret-1&values", "/v1/kv/a&match=b?match=<hidden>&values"],
+  ["/v1/activity?search=secret-1", "/v1/activity?search=<hidden>"],
+  ["/v1/agent/check/fail/a?note=secret-1", "/v1/agent/check/fail/a?note=<hidden>"],
 ])("%s", (url, shown) => {
   const [path = "", search = ""] = url.split("?");
   expect(redactedUrl({ path, search })).toBe(shown);

@@ -1,6 +1,6 @@
 /**
- * Request logging with Consul's messages: every request at debug level, failures as errors. Tokens are redacted from
- * URLs and error messages.
+ * Request logging with Consul's messages: every request at debug level, failures as errors. Tokens and values are
+ * redacted from URLs and error messages.
  */
 import type { Clock } from "../lib/clock.ts";
 import { renderDuration } from "../lib/duration.ts";
@@ -22,6 +22,12 @@ const accessorLengthMax = 8;
 /** The reason of a failed attempt is a worker's output. It needs `key:read`, and the log only `agent:read`. */
 const queuePath = /^\/v1\/queue\//u;
 const reasonParam = /((?:^|&)reason=)[^&]*/gu;
+/** Their text is compared with stored values, such as a token's secret, or is a check's output. */
+const valueParams: ReadonlySet<string> = new Set(["filter", "match", "search", "note"]);
+/** A name, also after a mistyped separator. */
+const paramName = /(?:^|[?;])([\w%]+)=/gu;
+/** The errors of a filter that quote a literal, up to the end of the message. Consul's servers have the same. */
+const filterLiteral = /(?<=Failed to (?:coerce value|compile regular expression) )".*/su;
 /** Shorter secrets are not redacted: they would match parts of ordinary words. */
 const secretMin = 6;
 /** With more secrets and accessors in one request, its error message is hidden as a whole. */
@@ -43,11 +49,20 @@ export function redactedUrl({ path, search }: Pick<HttpRequest, "path" | "search
 /** Shortens an accessor ID, and redacts the parameters that a missing `?` has left in the path. */
 export function redactedPath(path: string): string {
   const shown = path.includes("=") ? redactedParams(path) : path;
-  return shown.startsWith("/v1/acl/") ? shortenMatches(shown, accessorPath) : shown;
+  return shown.startsWith("/v1/acl/") ? shortenMatches(withoutValues(shown), accessorPath) : shown;
 }
 
 function redactedParams(text: string): string {
   return shortenMatches(text.replace(tokenParam, `$1$2${hidden}`), accessorParam);
+}
+
+function withoutValues(text: string): string {
+  return text.replace(/[^&]+/gu, (param) => {
+    for (const { 0: start, 1: name = "", index } of param.matchAll(paramName)) {
+      if (valueParams.has(decoded(name).toLowerCase())) return param.slice(0, index) + start + hidden;
+    }
+    return param;
+  });
 }
 
 /** Shortens the second group of each match. */
@@ -60,7 +75,9 @@ function shortened(accessor: string): string {
 }
 
 export function redactedQuery({ path, search }: Pick<HttpRequest, "path" | "search">): string {
-  const shown = redactedParams(search);
+  const shown = redactedParams(withoutValues(search));
+  // A caller may have given a token's secret as the ID of a policy or role.
+  if (path.startsWith("/v1/acl/")) return shown.replace(uuid, shortened);
   return queuePath.test(path) ? shown.replace(reasonParam, `$1${hidden}`) : shown;
 }
 
@@ -152,7 +169,8 @@ export function withoutSecrets(
   for (const secret of secrets) {
     if (secret !== undefined && secret.length >= secretMin) replacements.set(secret, hidden);
   }
-  return replacements.size > secretsMax ? hidden : replaceInOnePass(clipped(text), replacements);
+  if (replacements.size > secretsMax) return hidden;
+  return replaceInOnePass(clipped(text).replace(filterLiteral, hidden), replacements);
 }
 
 /** Prefers the longest value. In several passes, a caller's values could match the replacements and multiply them. */
