@@ -16,6 +16,7 @@ export interface Authorizer {
   /** Labels of the token, for the audit log. */
   readonly tokenName?: string | undefined;
   readonly tokenDescription?: string | undefined;
+  readonly tokenCreatedAtNs?: bigint | null | undefined;
   /** Changes with the token's effective policies. Absent if the authorizer has no token. */
   readonly revision?: string | undefined;
   /** IDs of the policies and roles that `revision` depends on. */

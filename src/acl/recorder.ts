@@ -182,6 +182,7 @@ function recorded(
     accessor: authorizer.accessor,
     tokenName: authorizer.tokenName,
     tokenDescription: authorizer.tokenDescription,
+    tokenCreatedAtNs: authorizer.tokenCreatedAtNs,
     revision: authorizer.revision,
     links: authorizer.links,
     // Disables the shortcuts for unlimited tokens, so that their checks are recorded too.

@@ -83,6 +83,7 @@ export function* tokenAuthorizer(
     accessor: token.AccessorID,
     tokenName: token.Name,
     tokenDescription: token.Description,
+    tokenCreatedAtNs: token.CreateTime,
     tokenNamespace: namespaceOf(token),
     revision,
     links: linked,

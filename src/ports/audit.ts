@@ -36,6 +36,7 @@ export interface AuditedToken {
   readonly accessor: string;
   readonly tokenName?: string | undefined;
   readonly tokenDescription?: string | undefined;
+  readonly tokenCreatedAtNs?: bigint | null | undefined;
 }
 
 export interface AuditDetails {

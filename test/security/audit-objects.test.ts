@@ -19,6 +19,7 @@ let client: ClusterAgent;
 interface Token {
   readonly AccessorID: string;
   readonly SecretID: string;
+  readonly CreateTime: string;
 }
 
 interface Payload {
@@ -120,7 +121,11 @@ afterAll(() => cluster[Symbol.asyncDispose]());
 test(
   "a line names the token, the decoded key, and filtered results",
   async () => {
-    const { AccessorID, SecretID: token } = await createToken({
+    const {
+      AccessorID,
+      CreateTime,
+      SecretID: token,
+    } = await createToken({
       Name: "ada",
       Description: "Ada's laptop",
       Policies: [{ Name: "app" }],
@@ -128,7 +133,7 @@ test(
     expect(
       await completion(await send("GET /v1/kv/secret%2F%C3%A9", { token }), files.secrets),
     ).toMatchObject({
-      auth: { accessor_id: AccessorID, name: "ada", description: "Ada's laptop" },
+      auth: { accessor_id: AccessorID, name: "ada", description: "Ada's laptop", create_time: CreateTime },
       request: { endpoint: "/v1/kv/secret/é" },
       response: { status: "403" },
     });
@@ -469,3 +474,18 @@ test("no line has a value or a secret", async () => {
     expect([root, value, Value].filter((one) => text.includes(one))).toEqual([]);
   }
 });
+
+test.each([
+  ["/v1/acl/tokens", "SecretID == `hunter2`"],
+  ["/v1/catalog/nodes", "Meta.pass == hunter2"],
+  ["/v1/catalog/nodes", "Meta.pass matches `(hunter2`"],
+  ["/v1/health/service/consul", "Service.Port == hunter2"],
+])(
+  "no line has a literal of a filter: %s %s",
+  async (path, filter) => {
+    const line = await completion(await send(`GET ${path}?filter=${encodeURIComponent(filter)}`), files.all);
+    expect(line).toMatchObject({ request: { query: "filter=<hidden>" } });
+    expect(JSON.stringify(line)).not.toContain("hunter2");
+  },
+  slowMs,
+);

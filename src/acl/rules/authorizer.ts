@@ -12,6 +12,7 @@ export interface RuleAuthorizerInput {
   readonly accessor: string;
   readonly tokenName?: string;
   readonly tokenDescription?: string;
+  readonly tokenCreatedAtNs?: bigint | null;
   readonly revision?: string;
   readonly links?: AuthorizerLinks;
   readonly tokenNamespace?: string;
@@ -105,6 +106,7 @@ export class RuleAuthorizer implements Authorizer {
   readonly accessor: string;
   readonly tokenName: string | undefined;
   readonly tokenDescription: string | undefined;
+  readonly tokenCreatedAtNs: bigint | null | undefined;
   readonly revision: string | undefined;
   readonly links: AuthorizerLinks | undefined;
   readonly ruleBytes: number;
@@ -132,6 +134,7 @@ export class RuleAuthorizer implements Authorizer {
     this.accessor = accessor;
     this.tokenName = input.tokenName;
     this.tokenDescription = input.tokenDescription;
+    this.tokenCreatedAtNs = input.tokenCreatedAtNs;
     this.revision = revision;
     this.links = links;
     this.ruleBytes = bindings?.root.ruleBytes ?? estimateRuleBytes(policies);

@@ -6,6 +6,7 @@
  * and completion events.
  */
 import type { AuditedRequest, AuditedToken } from "../../ports/audit.ts";
+import { exactTime } from "../schema/time.ts";
 import { boundedText, type ObjectFields } from "./objects.ts";
 
 export interface AuditOutcome {
@@ -27,11 +28,13 @@ interface AuditEventFields {
 }
 
 /** Renders the `auth` object of an event. */
-export function renderAuth({ accessor, tokenName, tokenDescription }: AuditedToken): string {
+export function renderAuth(token: AuditedToken): string {
+  const { accessor, tokenName, tokenDescription, tokenCreatedAtNs = null } = token;
   return JSON.stringify({
     accessor_id: accessor,
     name: boundedText(tokenName),
     description: boundedText(tokenDescription),
+    create_time: tokenCreatedAtNs === null ? undefined : exactTime.json(tokenCreatedAtNs).slice(1, -1),
   });
 }
 
