@@ -268,3 +268,21 @@ test("a run covers one namespace, by default that of its token", async () => {
   );
   expect(await world.call("GET config/service-intentions/web")).toMatchObject({ Name: "web" });
 });
+
+test("an export fits the file systems of macOS and Windows", async () => {
+  const policy = `con/${"p".repeat(124)}`;
+  await world.call("PUT acl/policy", { Name: policy, Description: "longest" });
+  for (const Name of [`${"r".repeat(250)}1`, `${"R".repeat(250)}2`])
+    await world.call("PUT acl/role", { Name });
+
+  const { files } = await world.export("-kind=acl");
+  const paths = Object.keys(files);
+  expect(new Set(paths.map((path) => path.toLowerCase())).size).toBe(paths.length);
+  expect(paths.filter((path) => path.length > 170)).toEqual([]);
+  const plan = await world.apply(files, "long", "-dry-run");
+  expect(plan).toContain(`adopt   acl-policy ${policy}\n`);
+  expect(plan.match(/adopt +acl-role r{250}/giu)).toHaveLength(2);
+
+  const opened = world.folder({ ".DS_Store": "", "desktop.ini": "" });
+  expect(await world.run(`config export -kind=acl ${opened}`)).toMatchObject({ exit: 0 });
+});

@@ -4,6 +4,7 @@ import { policyKind } from "../../../client/config-sync/objects.ts";
 import { ownershipProblem } from "../../../client/config-sync/plan.ts";
 import { replay } from "../../../client/http/http-client.ts";
 import { forEachConcurrent } from "../../../lib/async/for-each-concurrent.ts";
+import { isLeftoverFile } from "../../../lib/leftover-file.ts";
 import { escapeInline } from "../../../lib/text/characters.ts";
 import { listAt, textAt } from "../../../lib/text/json-path.ts";
 import { stringifyExact } from "../../../lib/text/stringify-exact.ts";
@@ -42,12 +43,11 @@ exported.`,
     );
 
     const files = new Map<string, string>();
-    let count = 0;
+    const taken = new Set<string>();
     for (const object of [...objects.values()].filter(({ kind }) => kinds.includes(kind))) {
       const reason = skipReason(object);
       if (reason === undefined) {
-        addFiles(files, object);
-        count += 1;
+        addFiles(files, object, takePath(object, taken));
       } else if (object.kind !== policyKind || object.exemption === undefined) {
         // The ID of an unnamed query grants access to it.
         context.err(escapeInline(`Skipped ${[object.kind, object.name].join(" ").trim()}: ${reason}`));
@@ -55,15 +55,16 @@ exported.`,
     }
 
     await orFail(writeFiles(host, folder, files), (reason) => `Error! The export is incomplete: ${reason}`);
+    const count = taken.size;
     context.out(`Exported ${count} ${count === 1 ? "object" : "objects"} to ${escapeInline(folder)}`);
     return 0;
   },
 });
 
-/** A new repository counts as empty. */
+/** A new repository counts as empty, and so does a folder with only a file such as `.DS_Store`. */
 async function requireEmpty({ files }: CliHost, folder: string): Promise<void> {
   if (!(await files.exists(folder))) return;
-  if ((await files.listDirectory(folder)).some((name) => name !== ".git")) {
+  if ((await files.listDirectory(folder)).some((name) => name !== ".git" && !isLeftoverFile(name))) {
     throw new CommandFailure(`Error! ${escapeInline(folder)} is not empty`);
   }
 }
@@ -75,12 +76,19 @@ function skipReason(object: LiveObject): string | undefined {
   return path === undefined ? undefined : `${path} looks secret`;
 }
 
-function addFiles(files: Map<string, string>, object: LiveObject): void {
+/** Numbers long names that are equal once cut. `taken` is in lower case, since macOS and Windows ignore the case. */
+function takePath(object: LiveObject, taken: Set<string>): string {
+  let path = pathOf(object);
+  for (let copy = 2; taken.has(path.toLowerCase()); copy += 1) {
+    path = pathOf(object).replace(/\.json$/u, `+${copy}.json`);
+  }
+  taken.add(path.toLowerCase());
+  return path;
+}
+
+function addFiles(files: Map<string, string>, object: LiveObject, path: string): void {
   const json = (value: unknown): string => `${stringifyExact(value, 2)}\n`;
   const { body } = object;
-  let path = pathOf(object);
-  // Long names are cut.
-  for (let copy = 2; files.has(path); copy += 1) path = pathOf(object).replace(/\.json$/u, `+${copy}.json`);
   if (object.kind !== policyKind) return void files.set(path, json(body));
 
   files.set(path, textAt(body, "Rules"));

@@ -11,7 +11,8 @@ export const folders: ReadonlyMap<string, string> = new Map([
   [queryKind, "queries"],
 ]);
 
-const stemLengthMax = 200;
+/** Fits any policy's name. Windows limits a path to 260 characters, which leaves about 90 for the checkout. */
+const stemLengthMax = 132;
 const windowsDevice = /^(?:con|prn|aux|nul|com\d|lpt\d)(?:\.|$)/iu;
 
 function percentEncoded(text: string): string {
