@@ -46,6 +46,7 @@ test.each([
   ["/v1/kv/{key}", "get", "X-Consul-Index"],
   ["/v1/kv/{key}", "get", "X-Proconsul-Next"],
   ["/v1/kv/{key}", "put", "X-Proconsul-Index"],
+  ["/v1/agent/connect/ca/leaf/{service}", "get", "X-Cache"],
   ["/v1/activity", "get", "X-Proconsul-Hidden-Count"],
 ])("%s %s declares the header %s", (path, method, name) => {
   expect(document).toHaveProperty(["paths", path, method, "responses", "200", "headers", name]);
@@ -55,4 +56,18 @@ test("only responses have required fields", () => {
   expect(document).toHaveProperty("components.schemas.DirEntry.required", expect.arrayContaining(["Key"]));
   expect(document).toHaveProperty("components.schemas.Session");
   expect(document).not.toHaveProperty("components.schemas.Session.required");
+});
+
+test.each([
+  ["/v1/acl/policy", true],
+  ["/v1/acl/token/{accessor}/clone", true],
+  ["/v1/session/create", false],
+])("PUT %s requires its body: %p", (path, isRequired) => {
+  expect(document).toHaveProperty(["paths", path, "put", "requestBody", "required"], isRequired);
+});
+
+test("every fraction has 64 bits", () => {
+  expect(new Set(JSON.stringify(openApiDocument("1")).match(/"type":"number"[^}]*/gu))).toEqual(
+    new Set(['"type":"number","format":"double"']),
+  );
 });

@@ -10,7 +10,7 @@ import {
 } from "./operation.ts";
 import { headerComponents, headersOf } from "./response-headers.ts";
 import { SchemaRegistry } from "./schema-registry.ts";
-import { areas, entriesOf, type Entry } from "./table.ts";
+import { areas, entriesOf, requiresBody, type Entry } from "./table.ts";
 
 const parameterTypes: Readonly<Record<Parameter["kind"], JsonObject>> = {
   flag: { type: "boolean" },
@@ -97,7 +97,9 @@ function operationOf(entry: Entry, registry: SchemaRegistry): JsonObject {
       ? {}
       : { description: `ACL required: ${permissions.join(", ")}.`, "x-rights": permissions }),
     parameters,
-    ...(body === undefined ? {} : { requestBody: { content: contentOf([body], registry) } }),
+    ...(body === undefined
+      ? {}
+      : { requestBody: { required: requiresBody(entry), content: contentOf([body], registry) } }),
     responses: {
       "200": {
         description:

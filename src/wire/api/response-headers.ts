@@ -13,6 +13,15 @@ interface ResponseHeader {
 const keyRead = "GET /v1/kv/{key}";
 const restore = ["PUT /v1/snapshot"] as const;
 const reads = { parameters: ["index", "stale"] } as const;
+const cached = {
+  parameters: ["cached"],
+  // These always use the cache.
+  operations: [
+    "GET /v1/agent/connect/ca/roots",
+    "GET /v1/agent/connect/ca/callers/{service}",
+    "GET /v1/agent/connect/ca/leaf/{service}",
+  ],
+} as const;
 
 const responseHeaders: Readonly<Record<string, ResponseHeader>> = {
   "X-Consul-Index": { type: "integer", description: "Pass it as `index` to wait for a change.", ...reads },
@@ -43,8 +52,8 @@ const responseHeaders: Readonly<Record<string, ResponseHeader>> = {
       "GET /v1/agent/metrics",
     ],
   },
-  "X-Cache": { type: "string", description: "`HIT` or `MISS` in the agent cache.", parameters: ["cached"] },
-  Age: { type: "integer", description: "Age of a cached result in seconds.", parameters: ["cached"] },
+  "X-Cache": { type: "string", description: "`HIT` or `MISS` in the agent cache.", ...cached },
+  Age: { type: "integer", description: "Age of a cached result in seconds.", ...cached },
   "X-Proconsul-Next": {
     type: "string",
     description: "Percent-encoded cursor of the next page, for `after`. Absent on the last page.",

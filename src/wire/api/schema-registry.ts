@@ -10,7 +10,8 @@ const scalars: Readonly<Record<ScalarKind, JsonObject>> = {
   text: { type: "string" },
   bool: { type: "boolean" },
   int: { type: "integer" },
-  float: { type: "number" },
+  // Without a format, generators choose 32 bits.
+  float: { type: "number", format: "double" },
   duration: {
     type: ["integer", "string"],
     description: "Nanoseconds, or a duration string.",

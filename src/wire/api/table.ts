@@ -165,3 +165,17 @@ export function entriesOf({ paths }: Area): readonly Entry[] {
     Object.entries(operations).map(([method, operation]) => ({ path, method: method as Method, operation })),
   );
 }
+
+const optionalBodies: ReadonlySet<string> = new Set<`${Method} ${TablePath}`>([
+  "PUT /v1/kv/{key}",
+  "PUT /v1/session/create",
+  "PUT /v1/lease/renew/{id}",
+  "PUT /v1/event/fire/{name}",
+  "PUT /v1/acl/bootstrap",
+  "POST /v1/acl/templated-policy/preview/{name}",
+]);
+
+/** Returns true if the operation has a request body that may not be omitted. */
+export function requiresBody({ method, path, operation }: Entry): boolean {
+  return operation.body !== undefined && !optionalBodies.has(`${method} ${path}`);
+}

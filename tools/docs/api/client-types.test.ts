@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { clientTypes } from "./client-types.ts";
 import { isOpaqueContent } from "../../../src/wire/api/operation.ts";
-import { optionalBodies, requiredFields } from "./required-inputs.ts";
+import { requiredFields } from "./required-inputs.ts";
 import { areas, entriesOf } from "../../../src/wire/api/table.ts";
 
 test("every field has documentation (add it in tools/docs/api/field-docs)", () => {
@@ -15,8 +15,7 @@ test("every field has documentation (add it in tools/docs/api/field-docs)", () =
 
 test("required inputs belong to existing routes", () => {
   const routes = new Set(areas.flatMap(entriesOf).map(({ method, path }) => `${method} ${path}`));
-  const listed = [...optionalBodies, ...Object.keys(requiredFields)];
-  expect(listed.filter((route) => !routes.has(route))).toEqual([]);
+  expect(Object.keys(requiredFields).filter((route) => !routes.has(route))).toEqual([]);
 });
 
 test("every JSON body and response has a schema, except the OpenAPI document", () => {

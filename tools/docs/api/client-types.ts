@@ -20,9 +20,9 @@ import {
   type UnionContent,
 } from "../../../src/wire/api/operation.ts";
 import * as sharedParameters from "../../../src/wire/api/parameters.ts";
-import { optionalBodies, requiredEntryFields, requiredFields } from "./required-inputs.ts";
+import { requiredEntryFields, requiredFields } from "./required-inputs.ts";
 import { formOf, type StructForm } from "../../../src/wire/api/schema-registry.ts";
-import { areas, entriesOf, type Entry } from "../../../src/wire/api/table.ts";
+import { areas, entriesOf, requiresBody, type Entry } from "../../../src/wire/api/table.ts";
 
 const scalars: Readonly<Record<ScalarKind, string>> = {
   text: "string",
@@ -112,7 +112,8 @@ export function clientTypes(): string {
   ].join("\n");
 }
 
-function routeOf({ path, method, operation }: Entry, structs: Structs): readonly string[] {
+function routeOf(entry: Entry, structs: Structs): readonly string[] {
+  const { path, method, operation } = entry;
   const { summary, query = {}, body, response, mayBeAbsent } = operation;
   const named = [...path.matchAll(/\{(\w+)\}/gu)].map(([, name = ""]) => name);
   const route = `${method} ${path}`;
@@ -123,7 +124,7 @@ function routeOf({ path, method, operation }: Entry, structs: Structs): readonly
     `    ${method}: {`,
     ...paramsLines(named, query),
     ...(body === undefined ? [] : [`      body: ${bodyType(body, structs)};`]),
-    ...(body === undefined || optionalBodies.has(route) ? [] : requiredLines(route, body, structs)),
+    ...(body !== undefined && requiresBody(entry) ? requiredLines(route, body, structs) : []),
     `      answer: ${answerType(response, structs)};`,
     ...otherAnswers(operation, structs),
     ...(mayBeAbsent === true ? ["      absent: true;"] : []),

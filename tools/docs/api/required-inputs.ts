@@ -1,15 +1,4 @@
-/** Bodies and fields without which a route fails. The client's types require them. */
-
-/** Routes whose body may be omitted. Every other body is required. */
-export const optionalBodies: ReadonlySet<string> = new Set([
-  "PUT /v1/kv/{key}",
-  "PUT /v1/session/create",
-  "PUT /v1/lease/renew/{id}",
-  "PUT /v1/event/fire/{name}",
-  "PUT /v1/acl/bootstrap",
-  "PUT /v1/acl/token/{accessor}/clone",
-  "POST /v1/acl/templated-policy/preview/{name}",
-]);
+/** Fields without which a route fails. The client's types require them. */
 
 /** Required fields of the body by route. Config entries are covered by `requiredEntryFields`. */
 export const requiredFields: Readonly<Record<string, readonly string[]>> = {
