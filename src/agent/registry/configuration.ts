@@ -81,11 +81,13 @@ export class Configuration {
   /**
    * Replaces the configured rows. An unchanged row is left alone: its check keeps running and nothing is synced, so
    * sessions bound to it survive. Throws `RpcError`, changing nothing, if a definition is invalid.
+   *
+   * `persisted`: the services that are restored next, unless a definition replaces them.
    */
-  apply(configured: Configured): void {
+  apply(configured: Configured, persisted: readonly NodeService[] = []): void {
     const { state, writer } = this.#deps;
     const leaving = this.#leaving(configured);
-    const { services, checks } = this.#plan(configured, leaving);
+    const { services, checks } = this.#plan(configured, leaving, persisted);
     const applied = new Map<string, string>();
     const isNew = (key: string, text: string, row: Row<unknown> | undefined): boolean => {
       applied.set(key, text);
@@ -119,11 +121,16 @@ export class Configuration {
   #plan(
     configured: Configured,
     leaving: ReadonlySet<string>,
+    persisted: readonly NodeService[],
   ): {
     readonly services: ReadonlyMap<string, ServicePlan>;
     readonly checks: ReadonlyMap<string, CheckPlan>;
   } {
-    const planner = new Planner(this.#deps, "config", leaving);
+    const all = [...persisted, ...configured.services.map(({ service }) => service)];
+    const winners = new Map(all.map((service) => [localServiceId(service), service]));
+    const coming = [...winners.values()].filter(({ Port }) => Port > 0);
+    const planner = new Planner(this.#deps, "config", { leaving, coming });
+
     const services = configured.services.map((one) => labelled(one.label, () => planner.service(one)));
     const standaloneChecks = configured.checks.map((one) => labelled(one.label, () => planner.check(one)));
     const checks = new Map<string, CheckPlan>();

@@ -59,18 +59,27 @@ export interface PlannerDeps {
   readonly settings: AgentSettings;
 }
 
+/** What a command changes besides the service that is being planned. */
+interface OtherChanges {
+  /** IDs of the services that it removes. */
+  readonly leaving?: ReadonlySet<string>;
+  /** Services that it adds with a fixed port, which no sidecar may be assigned. */
+  readonly coming?: readonly NodeService[];
+}
+
 /** Plans the rows of one command. Each plan sees the services that were planned before it. */
 export class Planner {
   readonly #deps: PlannerDeps;
   readonly #source: Source;
   readonly #leaving: ReadonlySet<string>;
+  readonly #coming: readonly NodeService[];
   readonly #planned = new Map<string, NodeService>();
 
-  /** `leaving`: ids of the services that the command removes. */
-  constructor(deps: PlannerDeps, source: Source, leaving: ReadonlySet<string> = new Set()) {
+  constructor(deps: PlannerDeps, source: Source, { leaving = new Set(), coming = [] }: OtherChanges = {}) {
     this.#deps = deps;
     this.#source = source;
     this.#leaving = leaving;
+    this.#coming = coming;
   }
 
   service(wanted: WantedService): ServicePlan {
@@ -131,7 +140,11 @@ export class Planner {
     const staying = state
       .allServices()
       .filter((one) => !this.#leaving.has(localServiceId(one)) && !this.#planned.has(localServiceId(one)));
-    return sidecarPort(sidecar, [...staying, ...this.#planned.values()], settings.sidecarPorts);
+    return sidecarPort(
+      sidecar,
+      [...staying, ...this.#planned.values(), ...this.#coming],
+      settings.sidecarPorts,
+    );
   }
 
   #assertRunnable(type: CheckType): void {

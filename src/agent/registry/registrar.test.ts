@@ -7,6 +7,7 @@ import { settled } from "../../lib/testing/manual-clock.ts";
 import { rejection } from "../../lib/testing/rejection.ts";
 import { CheckType } from "../../wire/definitions/check.ts";
 import { ServiceConnect, ServiceDefinition } from "../../wire/definitions/service.ts";
+import type { AgentDefinitions } from "../settings.ts";
 import {
   addCheck,
   addService,
@@ -118,6 +119,28 @@ test("a service is not registered if its sidecar is refused", async () => {
     "auto-assignment disabled",
   );
   expect([ports(parts), files.stored.size]).toEqual([{}, 0]);
+});
+
+describe("a configured sidecar at the start", () => {
+  const web = { ...configured("web", 80), Connect: { Native: false, SidecarService: configured("", 0) } };
+  const startedWith = (files: MemoryFiles, services: AgentDefinitions["services"]): Promise<TestAgent> =>
+    started({ files, settings: { definitions: { services, checks: [] } } });
+
+  test("avoids the ports of restored services and of later definitions", async () => {
+    const files = new MemoryFiles();
+    await addService(await started({ files }), { Name: "db", ...withSidecar });
+    expect(ports(await startedWith(files, [web, configured("fixed", 21_001)]))).toMatchObject({
+      "db-sidecar-proxy": 21_000,
+      fixed: 21_001,
+      "web-sidecar-proxy": 21_002,
+    });
+  });
+
+  test("may take the port of a registration that a definition replaces", async () => {
+    const files = new MemoryFiles();
+    await addService(await started({ files }), { Name: "db", Port: 21_000 });
+    expect(ports(await startedWith(files, [web, configured("db")]))["web-sidecar-proxy"]).toBe(21_000);
+  });
 });
 
 test("an upstream cannot have its sidecar's port, and an assigned port avoids the upstreams", async () => {

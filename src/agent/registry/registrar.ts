@@ -92,7 +92,8 @@ export class Registrar {
       input: readPersisted(files, log),
       apply: (persisted) => {
         writer.found(persisted);
-        this.#configuration.apply(configured);
+        const saved = persisted.services.flatMap(({ Service }) => Service ?? []);
+        this.#configuration.apply(configured, saved);
         restore(this.#restoreDeps(), persisted);
         restoreDamaged(this.#restoreDeps(), persisted.damaged);
         warnOfLargeRows(this.#deps);
