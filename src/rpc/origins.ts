@@ -2,6 +2,8 @@
  * Carries the address and node of a request's caller between agents, so that it keeps its own turn at each.
  *
  * The order of writes needs one origin on every path to the leader. So only the first agent adds a node.
+ *
+ * The header is `ADDRESS@NODE` once all servers have feature level 14, and `ADDRESS` from level 13.
  */
 import { parseOrigin } from "../lib/load/origin.ts";
 import { features } from "../wire/gossip/features.ts";

@@ -9,6 +9,7 @@ import type { QuorumFinding } from "../../wire/structs/quorum.ts";
 import type { HttpContext, RoutedRequest } from "../types.ts";
 import { fetchLoad } from "./load-routes.ts";
 
+/** Share of one core that the main thread has used. A server that is throttled below it gets no finding. */
 const saturatedShare = 0.8;
 /** Below this, something other than requests keeps the server busy. */
 const weightMsMin = 1_000;

@@ -56,6 +56,7 @@ export function createGrpcServer(
   server.on("sessionError", (error) => log.debug("gRPC connection failed", { error: error.message }));
   server.on("session", (session) => {
     const budget = new BufferBudget(bufferLimits);
+    // Connections from the RPC port have no address here, so all its peers count as one client.
     const client = { address: peerHost(session.socket.remoteAddress), connection: session };
     session.on("stream", (...[stream, headers, , fields]) => {
       const bytes = excessHeaderBytes(fields);
