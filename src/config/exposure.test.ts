@@ -34,9 +34,11 @@ test("reports the findings for a default server", () => {
   ]);
 });
 
-test("the removed key refuse_climbing_keys is refused", () => {
+test("the removed key refuse_climbing_keys is refused, with its successor", () => {
   const files = { "f.json": { http_config: { refuse_climbing_keys: false } } };
-  expect(() => testLoad("-config-file f.json", files)).toThrow("refuse_climbing_keys");
+  expect(() => testLoad("-config-file f.json", files)).toThrow(
+    "refuse_climbing_keys: it was renamed to http_config.reject_kv_path_traversal",
+  );
 });
 
 test("a hardened configuration has no findings", () => {

@@ -14,7 +14,7 @@ import { parseSettingsText } from "../wire/hcl/settings-text.ts";
 import { decodeSettings, renderDecodeProblems } from "./decode.ts";
 import { moveDeprecated } from "./keys/deprecated.ts";
 import { enterpriseWarnings } from "./keys/enterprise.ts";
-import { removedKeys, version8AclsEffect } from "./keys/keys-removed.ts";
+import { removedKeys, renamedKeys, version8AclsEffect } from "./keys/keys-removed.ts";
 import { goKind, isTree } from "./go-text.ts";
 import { foldSingleDefinitions } from "./merge.ts";
 import { ConfigError } from "./problems.ts";
@@ -197,6 +197,12 @@ function knownOldKey(key: string, file: SettingTree): string | undefined {
   return undefined;
 }
 
+function describeInvalidKey(key: string): string {
+  const successor = renamedKeys.get(key.toLowerCase());
+  const advice = successor === undefined ? "" : `: it was renamed to ${successor}`;
+  return `invalid config key ${escapeInline(key)}${advice}`;
+}
+
 /** Parses one source and migrates deprecated keys. Throws `ConfigError` prefixed with the source's name. */
 export function parseSource(source: ConfigSource): ParsedSource {
   if (source.text === "") return { tree: {}, given: {}, warnings: [] };
@@ -210,11 +216,7 @@ export function parseSource(source: ConfigSource): ParsedSource {
     if (decoded.problems.length > 0) throw new ConfigError(renderDecodeProblems(decoded.problems));
 
     const unknown = decoded.unknownKeys.filter((key) => knownOldKey(key, file) === undefined);
-    if (unknown.length > 0) {
-      throw new ConfigError(
-        renderMultiError(unknown.map((key) => `invalid config key ${escapeInline(key)}`)),
-      );
-    }
+    if (unknown.length > 0) throw new ConfigError(renderMultiError(unknown.map(describeInvalidKey)));
 
     const oldKeys = decoded.unknownKeys.map((key) => knownOldKey(key, file) ?? "");
     const modern = moveDeprecated(decoded.tree);

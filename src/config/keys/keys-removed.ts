@@ -12,6 +12,11 @@ export const removedKeys: ReadonlyMap<string, string> = new Map(
   }),
 );
 
+/** Former names that are refused, with the key that the error recommends. */
+export const renamedKeys: ReadonlyMap<string, string> = new Map([
+  ["http_config.refuse_climbing_keys", "http_config.reject_kv_path_traversal"],
+]);
+
 /** The behavior that replaces `acl_enforce_version_8 = false`. */
 export const version8AclsEffect =
   "ACLs always cover nodes, sessions and the agent API, so tokens need node, session and agent rules.";
