@@ -44,11 +44,9 @@ export class InFlightMap<K, V extends object> {
 
   /** Removes the entries whose keys match, and returns their values in insertion order. */
   takeAll(matches: (key: K) => boolean = () => true): readonly V[] {
-    return [...this.#boxes.keys()]
-      .filter(matches)
-      .flatMap((key) => {
-        const value = this.take(key);
-        return value === undefined ? [] : [value];
-      });
+    return [...this.#boxes.keys()].filter(matches).flatMap((key) => {
+      const value = this.take(key);
+      return value === undefined ? [] : [value];
+    });
   }
 }

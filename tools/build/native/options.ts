@@ -23,7 +23,7 @@ export async function nativeOptions({ entry, outfile, hardening, ui }: NativeBui
   if (process.platform !== "linux")
     throw new Error("the native build needs Linux, and cannot be cross-compiled");
 
-  const output = { outfile, aot: true, aotHarden: hardening };
+  const output = { outfile, aot: true, aotHarden: [...hardening] };
   return {
     ...executableOptions(entry, output),
     entrypoints: [entry, threadEntry],
