@@ -1,4 +1,6 @@
 import { expect, test } from "bun:test";
+import { spawnSync } from "node:child_process";
+import { join } from "node:path";
 import { fromBase64 } from "./base64.ts";
 
 /** Error offsets recorded from Go's encoding/base64. */
@@ -43,4 +45,15 @@ test("decodes what Buffer encodes, at every length around the limit of the short
     const bytes = Uint8Array.from({ length }, (_, at) => at * 83 + length * 29);
     expect(fromBase64(Buffer.from(bytes).toString("base64"))).toEqual(bytes);
   }
+});
+
+test("decodes a large value under Node", async () => {
+  const { outputs } = await Bun.build({ entrypoints: [join(import.meta.dir, "base64.ts")], target: "node" });
+  const input = `${await outputs[0]?.text()}
+    const bytes = Buffer.alloc(8_000_000, "value");
+    console.log(bytes.equals(fromBase64(toBase64(bytes))));`;
+
+  const { stdout, stderr } = spawnSync("node", ["--input-type=module"], { input, encoding: "utf8" });
+
+  expect({ stdout, stderr }).toEqual({ stdout: "true\n", stderr: "" });
 });
