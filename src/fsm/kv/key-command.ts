@@ -17,6 +17,7 @@ import { isCompactionNear, recordingKeys, startsCompaction } from "../../state/k
 import { type MaybeSliced, afterWork } from "../../lib/async/sliced-work.ts";
 import type { Feature } from "../../wire/gossip/features.ts";
 import type { WriteTarget } from "../../wire/rpc/method.ts";
+import { withDeclaredLevel } from "./declared-level.ts";
 
 /** A key, or all keys with a prefix, that a command may write. */
 export interface Touch extends WriteTarget {
@@ -85,7 +86,7 @@ export function keyCommand<Body extends LeaderFields & Partial<Pick<TxnRequest, 
 }: Declaration<Body, Result>): KeyCommand<Body, Result> {
   return {
     type,
-    codec,
+    codec: withDeclaredLevel(codec, (body) => keys.feature?.(body)),
     isSparse,
     isLong: (scope, body) =>
       isLong(scope, body) || (isCompactionNear(scope) && startsCompaction(scope, keys.touches(body))),
