@@ -106,7 +106,7 @@ export interface DriverDeps extends NodeDeps {
 }
 
 export class Driver {
-  readonly pending = new Pending();
+  readonly pending = new Pending(() => this.#deps.clock.monotonicMs());
   readonly applier: Applier;
   readonly snapshotter: Snapshotter;
   readonly compactor: Compactor;

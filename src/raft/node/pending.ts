@@ -4,10 +4,11 @@
  * A deposed leader learns the outcome of its commands from the entries that it applies (R26):
  *
  *     at the command's index, in its term      committed: it gets its result
- *     at or before its index, in a later term  lost, since terms never decrease within a log: it may be repeated
+ *     at or before its index, in a later term  lost, since terms never decrease within a log: it may be repeated, if recent
  *     anything else at its index; a snapshot   unknown
  */
 import { unreachable } from "../../lib/assert.ts";
+import type { MonotonicMs } from "../../lib/clock.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { InFlightMap } from "../../lib/collections/in-flight-map.ts";
 import { LeadershipLostError, NotLeaderError } from "../../ports/consensus.ts";
@@ -16,12 +17,15 @@ import type { Outcome } from "../core/effects.ts";
 import type { SnapshotMetadata } from "../core/entry.ts";
 import { refusalError } from "./refusal.ts";
 
+/** From this age on, an agent may have failed the write, and a repetition would undo its caller's later ones. */
+const repeatableMs = 5_000;
+
 /** A proposal that waits for its result. */
 export interface EntryWaiter {
   /** Decoded command, passed to the state machine. */
   readonly decoded?: unknown;
-  /** Set if only its own entries give the proposal an effect. A restore takes effect before its no-op. */
-  readonly isRepeatable?: boolean | undefined;
+  /** Set only if its own entries alone give the proposal an effect. A restore takes effect before its no-op. */
+  readonly proposedMs?: MonotonicMs | undefined;
   readonly resolve: (value: unknown) => void;
   readonly reject: (error: unknown) => void;
 }
@@ -46,7 +50,12 @@ export class Pending {
   readonly #appended: Appended = new InFlightMap();
   /** Uncommitted commands by the term that has ended. A later term of this server may use their indexes again. */
   readonly #deposed = new Map<Term, Appended>();
+  readonly #nowMs: () => MonotonicMs;
   #lastId = 0;
+
+  constructor(nowMs: () => MonotonicMs) {
+    this.#nowMs = nowMs;
+  }
 
   /** Number of unresolved proposals. */
   get size(): number {
@@ -93,7 +102,7 @@ export class Pending {
     if (this.#deposed.size === 0) return found;
 
     for (const [ownTerm, waiters] of this.#deposed) {
-      if (ownTerm < term) for (const waiter of waiters.takeAll()) waiter.reject(new NotLeaderError());
+      if (ownTerm < term) for (const waiter of waiters.takeAll()) this.#rejectLost(waiter);
       found = takeMatching(waiters, index, term) ?? found;
       if (waiters.size === 0) this.#deposed.delete(ownTerm);
     }
@@ -107,7 +116,7 @@ export class Pending {
   stepDown(index: LogIndex, currentTerm: Term): void {
     for (const at of this.#appended.keys()) {
       const waiter = at >= index ? this.#appended.take(at) : undefined;
-      if (waiter?.isRepeatable === true && waiter.term < currentTerm) {
+      if (waiter?.proposedMs !== undefined && waiter.term < currentTerm) {
         getOrCreate(this.#deposed, waiter.term, (): Appended => new InFlightMap()).set(at, waiter);
       } else waiter?.reject(new LeadershipLostError());
     }
@@ -149,6 +158,11 @@ export class Pending {
     }
   }
 
+  #rejectLost({ proposedMs, reject }: EntryWaiter): void {
+    const isRecent = proposedMs !== undefined && this.#nowMs() - proposedMs < repeatableMs;
+    reject(isRecent ? new NotLeaderError() : new LeadershipLostError());
+  }
+
   #appendedMaps(): readonly Appended[] {
     return [...this.#deposed.values(), this.#appended];
   }
@@ -160,7 +174,7 @@ export class Pending {
       case "proposed":
         this.#appended.set(outcome.firstIndex + outcome.count - 1, {
           decoded: waiter.decoded,
-          isRepeatable: waiter.isRepeatable,
+          proposedMs: waiter.proposedMs,
           resolve: waiter.resolve,
           reject: waiter.reject,
           term: outcome.term,

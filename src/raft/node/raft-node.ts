@@ -358,7 +358,12 @@ export class RaftNode implements Consensus {
         metrics.timer("raft.commitTime", clock.monotonicMs() - startMs);
         resolve(value);
       };
-      const proposalId = driver.pending.entry({ decoded, isRepeatable: true, resolve: done, reject: failed });
+      const proposalId = driver.pending.entry({
+        decoded,
+        proposedMs: startMs,
+        resolve: done,
+        reject: failed,
+      });
       driver.propose({ kind: "propose", proposalId, entries }, startMs);
     });
   }

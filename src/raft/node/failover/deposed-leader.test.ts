@@ -167,6 +167,23 @@ test("a re-elected leader settles both commands of an index that it has used twi
   ]);
 });
 
+test("a lost command is not repeated once its sender may have given it up", async () => {
+  await using script = new Script();
+  const { clock } = script.cluster;
+  const [s1, s2] = await script.start();
+  script.replicateTo([]);
+  await script.propose(s1, "old");
+  const startMs = clock.monotonicMs();
+  await script.until(() => clock.monotonicMs() - startMs >= 5_000);
+  await script.propose(s1, "recent");
+  expect(script.outcomes).toEqual({});
+
+  await script.elect(s2);
+  await script.heal("a");
+  await script.until(() => "recent" in script.outcomes);
+  expect(script.outcomes).toEqual({ old: "leadership-lost", recent: "not-leader" });
+});
+
 test("a command that a snapshot has skipped has an unknown outcome", async () => {
   await using script = new Script();
   const { s2, s3, s4, s5 } = await startFigure8(script);
