@@ -1,5 +1,5 @@
 /** Lists the members of the gossip pool. */
-import { agentMembers, type AgentMember } from "../../client/agent/agent.ts";
+import { agentMembers, type AgentMember } from "../../client/agent/members.ts";
 import { clientFlags, partitionFlag } from "../client-flags.ts";
 import { connectForList } from "../list-client.ts";
 import { defineCommand, orFail } from "../command.ts";

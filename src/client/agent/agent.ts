@@ -1,20 +1,15 @@
-/** Agent endpoints: identity, members, local services and checks. */
+/** Agent endpoints: identity, local services and checks. */
 import * as wireResponses from "../../wire/api/responses.ts";
-import * as wireGossip from "../../wire/structs/gossip.ts";
 import * as wireAgentCheck from "../../wire/definitions/agent-check.ts";
 import { call, send } from "../http/api.ts";
 import type { HttpClient } from "../http/http-client.ts";
 import { linesOf } from "../http/lines.ts";
-import { listOf, mapOf, type Read } from "../json/reader.ts";
+import { mapOf, type Read } from "../json/reader.ts";
 import { toRecord, type JsonRecord } from "../json/shape.ts";
 import { apiRoute } from "../http/route.ts";
 import { pickOf } from "../json/derive.ts";
 
 const toIdentity = pickOf(wireResponses.AgentSelf, { Config: { NodeName: true, Datacenter: true } });
-
-/** A member of the gossip pool. `Status` is Serf's number: 0 none, 1 alive, 2 leaving, 3 left, 4 failed. */
-export type AgentMember = Read<typeof toMember>;
-const toMember = pickOf(wireGossip.Member, { Name: true, Addr: true, Port: true, Tags: true, Status: true });
 
 export type AgentCheck = Read<typeof toCheck>;
 const toCheck = pickOf(wireAgentCheck.ApiHealthCheck, {
@@ -35,21 +30,6 @@ export async function agentIdentity(
 ): Promise<{ readonly nodeName: string; readonly datacenter: string }> {
   const config = toIdentity(await agentSelf(client)).Config;
   return { nodeName: config.NodeName, datacenter: config.Datacenter };
-}
-
-/** Lists the gossip members, unordered. */
-export function agentMembers(
-  client: HttpClient,
-  options: {
-    readonly wan?: boolean;
-    readonly segment?: string;
-    readonly filter?: string;
-    readonly signal?: AbortSignal;
-  } = {},
-): Promise<readonly AgentMember[]> {
-  const { wan, segment, filter } = options;
-  const query = { wan: wan && "1", segment, filter: filter || undefined };
-  return call(client, "GET /v1/agent/members", { ...options, query, to: listOf(toMember) });
 }
 
 export async function agentChecks(client: HttpClient): Promise<readonly AgentCheck[]> {

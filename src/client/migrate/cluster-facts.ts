@@ -3,7 +3,7 @@ import { unsupportedProviders } from "../../domain/auto-join.ts";
 import type { RequestedNames } from "../../domain/certificates/dns-names.ts";
 import { at, listAt, textAt } from "../../lib/text/json-path.ts";
 import { featureLevelOf } from "../../wire/gossip/agent-tags.ts";
-import type { AgentMember } from "../agent/agent.ts";
+import type { AgentMember } from "../agent/members.ts";
 
 export interface MemberFacts {
   readonly name: string;

@@ -1,5 +1,5 @@
 /** Finds out whether the servers of a datacenter honor the rules of legacy tokens. */
-import { agentMembers } from "../agent/agent.ts";
+import { agentMembers } from "../agent/members.ts";
 import { StatusError } from "../http/errors.ts";
 import type { HttpClient } from "../http/http-client.ts";
 import { raftConfiguration, serverVersions } from "../operator/operator.ts";

@@ -2,10 +2,7 @@
  * Pulls widely used modules into the main bundle. Otherwise the bundler splits them into many small chunks, each
  * costing a request.
  */
-import "../../client/agent/agent.ts";
 import "../../lib/text/exact-json.ts";
-import "../../lib/duration.ts";
-import "../../lib/go/duration.ts";
 import "../data/sources/health.ts";
 import "../data/sources/login.ts";
 import "../data/sources/peers.ts";
@@ -21,6 +18,7 @@ import "../parts/command-line.tsx";
 import "../parts/copy.tsx";
 import "../parts/data-table.tsx";
 import "../parts/empty-hint.tsx";
+import "../parts/error-message.tsx";
 import "../parts/facts.tsx";
 import "../parts/deleted-banner.tsx";
 import "../parts/head-facts.tsx";

@@ -23,10 +23,7 @@ export function Overlays(): JSX.Element {
   const find = (): void =>
     void import("./palette.tsx").then(({ Palette }) => setShown({ draw: Palette }), reloadWhenServed);
   const help = (): void =>
-    void import("./help-dialog.tsx").then(
-      ({ HelpDialog }) => setShown({ draw: HelpDialog }),
-      reloadWhenServed,
-    );
+    void import("./palette.tsx").then(({ HelpDialog }) => setShown({ draw: HelpDialog }), reloadWhenServed);
 
   return (
     <>

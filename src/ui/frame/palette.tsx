@@ -15,6 +15,9 @@ import { text } from "./text.ts";
 import { usePageStyle } from "../parts/page-style.ts";
 import style from "../style/overlays.css" with { type: "text" };
 
+// Shares the texts and styles of the palette. As a second entry, it would move them into the main bundle.
+export { HelpDialog } from "./help-dialog.tsx";
+
 interface Target {
   readonly kind: "page" | "service" | "node" | "key" | keyof typeof aclTabs;
   readonly name: string;

@@ -1,6 +1,7 @@
 /** Reports what a switch from Consul means for a running cluster. Sends only GET requests. */
 import { legacyTokensOf } from "../../../client/acl/legacy-tokens.ts";
-import { agentMembers, agentSelf } from "../../../client/agent/agent.ts";
+import { agentSelf } from "../../../client/agent/agent.ts";
+import { agentMembers } from "../../../client/agent/members.ts";
 import { catalogDatacenters } from "../../../client/catalog/catalog.ts";
 import type { HttpClient } from "../../../client/http/http-client.ts";
 import { assessMigration } from "../../../client/migrate/assessment.ts";

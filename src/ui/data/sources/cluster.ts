@@ -1,5 +1,5 @@
 /** Sources for the cluster's servers. All but `servers` work without a leader. */
-import { agentMembers, type AgentMember } from "../../../client/agent/agent.ts";
+import { agentMembers, type AgentMember } from "../../../client/agent/members.ts";
 import { read } from "../../../client/http/indexed-read.ts";
 import { clusterState, type ClusterState } from "../../../client/operator/servers.ts";
 import { apiRoute } from "../../../client/http/route.ts";

@@ -1,12 +1,13 @@
 /** The state of the Activity page, as its URL holds it. */
 import { activityKinds, type ActivityKind } from "../../../domain/activity-kinds.ts";
 import type { TimeSpan } from "../charts/axes.ts";
+import type { RangeName } from "../charts/ranges.ts";
 
 const minuteMs = 60_000;
 
 /** A time range that ends now, in bars of `stepMs`. */
 export interface Range {
-  readonly name: string;
+  readonly name: RangeName;
   readonly stepMs: number;
   readonly barCount: number;
 }

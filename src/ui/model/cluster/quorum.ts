@@ -1,5 +1,5 @@
 /** Raft quorum status. */
-import type { AgentMember } from "../../../client/agent/agent.ts";
+import type { AgentMember } from "../../../client/agent/members.ts";
 import type { StaleRaftServer } from "../../../client/operator/quorum.ts";
 import { compareNames } from "../names.ts";
 

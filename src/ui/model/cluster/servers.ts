@@ -1,5 +1,5 @@
 /** View model for the cluster's servers, from the diagnosis or from autopilot. */
-import type { AgentMember } from "../../../client/agent/agent.ts";
+import type { AgentMember } from "../../../client/agent/members.ts";
 import type { ClusterState } from "../../../client/operator/servers.ts";
 import { millisecondNs, parseDuration } from "../../../lib/duration.ts";
 import type { Diagnosis } from "./diagnosis.ts";

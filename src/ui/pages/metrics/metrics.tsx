@@ -22,7 +22,7 @@ const Collector = lazy(async () => (await import("./collector.ts")).Collector);
 const Load = lazy(async () => (await import("./load.tsx")).Load);
 
 const history: Source<TimeSeries> = { key: "metrics", topics: [], read: agentMetricsHistory };
-const ranges = ["5m", "15m", "1h"];
+const ranges = ["5m", "15m", "1h"] as const;
 
 type Spec = ChartSpec<keyof typeof text.en>;
 

@@ -1,7 +1,7 @@
 import type { JSX } from "preact";
+import { spanMsOf, type RangeName } from "../../model/charts/ranges.ts";
 import { renderSpan } from "../../text/age.ts";
 import { messages } from "../../text/language.ts";
-import { parseGoDurationMs } from "../../../lib/go/duration.ts";
 import { useText, useUi } from "../ui.ts";
 
 const text = messages({ en: { range: "Time range" }, zh: { range: "时间范围" } });
@@ -11,7 +11,7 @@ export function RangePicker({
   ranges,
   chosen,
 }: {
-  readonly ranges: readonly string[];
+  readonly ranges: readonly RangeName[];
   readonly chosen: string;
 }): JSX.Element {
   const { router, language } = useUi();
@@ -24,7 +24,7 @@ export function RangePicker({
           aria-pressed={range === chosen}
           onClick={() => router.setQuery({ range, from: "", to: "", after: "" })}
         >
-          {renderSpan(parseGoDurationMs(range), language.value)}
+          {renderSpan(spanMsOf(range), language.value)}
         </button>
       ))}
     </div>
@@ -33,10 +33,10 @@ export function RangePicker({
 
 /** Returns the range in the URL, if it is one of `ranges`. */
 export function useRange(
-  ranges: readonly string[],
-  fallback: string,
+  ranges: readonly RangeName[],
+  fallback: RangeName,
 ): { readonly range: string; readonly spanMs: number } {
   const given = useUi().router.query.value.get("range");
   const range = ranges.find((one) => one === given) ?? fallback;
-  return { range, spanMs: parseGoDurationMs(range) };
+  return { range, spanMs: spanMsOf(range) };
 }

@@ -4,11 +4,14 @@ import { useEffect, useRef } from "preact/hooks";
 import { foldersTo, isFolder, nameOf, typedPath } from "../../../model/kv/paths.ts";
 import { PageTitle } from "../../../parts/page-title.tsx";
 import { useText, useUi } from "../../../parts/ui.ts";
+import { usePageStyle } from "../../../parts/page-style.ts";
+import style from "../../../style/key-panes.css" with { type: "text" };
 import { Editor, useEditing } from "./editor.tsx";
 import { text } from "./text.ts";
 import { readTtl, TtlField } from "./ttl-field.tsx";
 
 export function NewKeyPane({ prefix }: { readonly prefix: string }): JSX.Element {
+  usePageStyle(style);
   const words = useText(text);
   const { router } = useUi();
   // The NUL prefix cannot collide with a key that a browser can request.

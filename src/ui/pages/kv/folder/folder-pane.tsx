@@ -18,6 +18,8 @@ import { renderCount } from "../../../text/language.ts";
 import { ActionButtons, ActionMenu, usePathActions } from "../bulk/path-actions.tsx";
 import type { Selection } from "../selection.ts";
 import { useReadOnlyReason } from "../../../parts/hooks/use-read-only-reason.ts";
+import { usePageStyle } from "../../../parts/page-style.ts";
+import style from "../../../style/key-panes.css" with { type: "text" };
 import { FolderTable } from "./folder-table.tsx";
 import { text } from "./text.ts";
 
@@ -25,6 +27,7 @@ const FolderComparison = lazy(async () => (await import("./folder-comparison.tsx
 const DeletedKeys = lazy(async () => (await import("../history/deleted-keys.tsx")).DeletedKeys);
 
 export function FolderPane({ prefix }: { readonly prefix: string }): JSX.Element {
+  usePageStyle(style);
   const target = useTarget();
   const words = useText(text);
   const { router, language } = useUi();
@@ -115,6 +118,7 @@ function EmptyFolder({
 
 /** Pane for the paths selected in the tree. */
 export function SelectionPane({ selection }: { readonly selection: Selection }): JSX.Element {
+  usePageStyle(style);
   const words = useText(text);
   const actions = usePathActions();
   const paths = [...selection.paths.value];

@@ -19,6 +19,8 @@ import { matchingLine } from "../../../model/kv/folders.ts";
 import { formOf } from "../../../model/kv/value.ts";
 import { useLive } from "../../../parts/hooks/use-live.ts";
 import { PageTitle } from "../../../parts/page-title.tsx";
+import { usePageStyle } from "../../../parts/page-style.ts";
+import style from "../../../style/key-panes.css" with { type: "text" };
 import { Masked } from "../masked.tsx";
 
 /** State of a paginated search. */
@@ -55,6 +57,7 @@ const hitsMax = 50;
 
 /** Shows the first results with their full path and the matching line, in the wide pane. */
 export function SearchPane(): JSX.Element {
+  usePageStyle(style);
   const words = useText(text);
   const { router } = useUi();
   const search = useKeySearch();

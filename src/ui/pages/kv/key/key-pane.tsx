@@ -27,11 +27,14 @@ import { renderAgo, renderSpan } from "../../../text/age.ts";
 import { renderSize } from "../../../text/size.ts";
 import { ActionButtons, usePathActions, type PathActions } from "../bulk/path-actions.tsx";
 import { useReadOnlyReason } from "../../../parts/hooks/use-read-only-reason.ts";
+import { usePageStyle } from "../../../parts/page-style.ts";
+import style from "../../../style/key-panes.css" with { type: "text" };
 import { text } from "./text.ts";
 import { ValueView } from "./value-view.tsx";
 import { LastChange } from "../last-change.tsx";
 
 export function KeyPane({ name }: { readonly name: string }): JSX.Element {
+  usePageStyle(style);
   const target = useTarget();
   const words = useText(text);
   const { router } = useUi();

@@ -47,7 +47,7 @@ const text = messages({
   },
 });
 
-const ranges = ["15m", "1h", "6h", "24h"];
+const ranges = ["15m", "1h", "6h", "24h"] as const;
 
 const charts: readonly ChartSpec<keyof typeof text.en>[] = [
   { title: "rate", unit: "perSecond", lines: [["requests", "teal"]] },
