@@ -123,6 +123,17 @@ describeInBrowser("application shell", () => {
     expect(problems).toEqual([]);
   });
 
+  test("lists the keyboard shortcuts", async () => {
+    const { page, problems } = await showPage(`${agent.httpUrl}/ui/dc1/more`);
+    await page.getByRole("heading", { name: "More" }).waitFor();
+    await page.keyboard.press("?");
+    const dialog = page.getByRole("dialog", { name: "Keyboard shortcuts" });
+    await dialog.getByText("Services", { exact: true }).waitFor();
+    await dialog.getByRole("button", { name: "Close" }).click();
+    await dialog.waitFor({ state: "hidden" });
+    expect(problems).toEqual([]);
+  });
+
   test("defaults to Chinese for a Chinese browser, and persists a language change", async () => {
     const { page, problems } = await openPageInNewContext(`${agent.httpUrl}/ui/dc1/nodes`, {
       locale: "zh-CN",
