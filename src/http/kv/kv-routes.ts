@@ -146,12 +146,19 @@ async function getKeys(request: RoutedRequest, context: HttpContext, key: ByteSt
   });
 }
 
-async function put(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
-  const key = decodePath(request.rest);
-  if (key === "") throw missingKey();
-  checkKeyName(key, context);
-  refuseConflicts(request, ["cas", "acquire", "release"]);
+interface PutParams {
+  readonly op: KvOp | typeof casKeepingTtl;
+  readonly flags: bigint;
+  readonly cas: number;
+  readonly ttl: number;
+  readonly session: string;
+  readonly isCoordination: boolean;
+}
 
+const plainPut: PutParams = { op: "set", flags: 0n, cas: 0, ttl: 0, session: "", isCoordination: false };
+
+function parsePut(request: RoutedRequest, context: HttpContext): PutParams {
+  refuseConflicts(request, ["cas", "acquire", "release"]);
   const { query } = request;
   const flags = query.has("flags") ? parseUint64(query.get("flags")) : 0n;
   const cas = query.has("cas") ? parseUint(query.get("cas")) : 0;
@@ -163,8 +170,22 @@ async function put(request: RoutedRequest, context: HttpContext): Promise<HttpRe
         ? "cas"
         : "set";
   const isTtlKept = keepsTtl(request);
-  const ttl = query.has("ttl") && !isTtlKept ? ttlNs(query.get("ttl"), context) : 0;
-  const session = op === "unlock" ? query.get("release") : query.get("acquire");
+  return {
+    op: isTtlKept ? casKeepingTtl : op,
+    flags,
+    cas,
+    ttl: query.has("ttl") && !isTtlKept ? ttlNs(query.get("ttl"), context) : 0,
+    session: op === "unlock" ? query.get("release") : query.get("acquire"),
+    isCoordination: isCoordinationWrite(query),
+  };
+}
+
+async function put(request: RoutedRequest, context: HttpContext): Promise<HttpResponse> {
+  const key = decodePath(request.rest);
+  if (key === "") throw missingKey();
+  checkKeyName(key, context);
+  const { op, flags, cas, ttl, session, isCoordination } =
+    request.search === "" ? plainPut : parsePut(request, context);
 
   checkBodyLength(request, context.kvValueBytesMax, "limits.kv_max_value_size");
   const value = await request.body(context.kvValueBytesMax);
@@ -180,15 +201,14 @@ async function put(request: RoutedRequest, context: HttpContext): Promise<HttpRe
   };
 
   if (hasDotSegment(key)) {
-    const verb = ["sequence", "renew"].find((one) => query.has(one)) ?? op;
+    const verb =
+      ["sequence", "renew"].find((one) => request.query.has(one)) ?? (op === casKeepingTtl ? "cas" : op);
     const checking = refuseClimbingKeys(request, [{ Verb: verb, Key: key }]);
     if (checking !== undefined) await checking;
   }
 
-  if (request.search !== "" && isCoordinationWrite(query)) {
-    return coordinationWrite(request, context, { DirEnt, TTL: ttl });
-  }
-  return await applyWrite(request, context, { Op: isTtlKept ? casKeepingTtl : op, DirEnt, TTL: ttl });
+  if (isCoordination) return coordinationWrite(request, context, { DirEnt, TTL: ttl });
+  return await applyWrite(request, context, { Op: op, DirEnt, TTL: ttl });
 }
 
 async function applyWrite(
