@@ -56,6 +56,8 @@ export interface TableSpec<Row, Group extends string, Unique extends string> {
   readonly sharedIndex?: LastIndex;
   /** Readers depend on keys and key prefixes instead of topics. Only for the table that logs `kvs` changes. */
   readonly isWatchedByPrefix?: true;
+  /** Readers depend on the whole table or index, which saves each write the topics of its row and values. */
+  readonly isWatchedAsWhole?: true;
   /** Size of a row, for `Table.bytes`. An amendment must not change it. */
   readonly bytesOf?: (row: Row) => number;
   /** Converts a write for the change log, from which streams are served. Tables with secrets have none. */
@@ -183,7 +185,11 @@ export class Table<Row, Group extends string = never, Unique extends string = ne
   }
 
   rowTopic(key: string): WatchTopic {
-    return topic(this.topic, key);
+    return this.#memberTopic(this.topic, key);
+  }
+
+  #memberTopic(whole: WatchTopic, member: string | undefined): WatchTopic {
+    return this.spec.isWatchedAsWhole === true ? whole : topic(whole, member);
   }
 
   ownerTopic(owner: string): WatchTopic {
@@ -192,7 +198,7 @@ export class Table<Row, Group extends string = never, Unique extends string = ne
 
   /** Returns the topic of the rows with a value in a secondary index, or without a value of all rows in it. */
   indexTopic(name: Group | Unique, value?: string): WatchTopic {
-    return topic(this.#index(name).topic, value);
+    return this.#memberTopic(this.#index(name).topic, value);
   }
 
   /** Returns the log index of the last write. */
@@ -359,7 +365,8 @@ export class Table<Row, Group extends string = never, Unique extends string = ne
       for (const value of current) entries.set(value + suffix, after);
       if (isSameValue(former, current)) continue;
       assert(!index.isCounted, "an amendment changes no count");
-      for (const value of [undefined, ...former, ...current]) owner.fire(topic(index.topic, value));
+      for (const value of [undefined, ...former, ...current])
+        owner.fire(this.#memberTopic(index.topic, value));
     }
     owner.markAmended(key);
   }
@@ -458,7 +465,9 @@ export class Table<Row, Group extends string = never, Unique extends string = ne
 
   #entries(scope: Scope, name: string, value: string | undefined): OrderedMap<Row> {
     const index = this.#index(name);
-    return this.#data(scope, topic(index.topic, value)).secondary[index.position] as OrderedMap<Row>;
+    return this.#data(scope, this.#memberTopic(index.topic, value)).secondary[
+      index.position
+    ] as OrderedMap<Row>;
   }
 
   #counts(scope: Scope, value: string | undefined): ReadonlyOrderedMap<number> {
@@ -469,9 +478,10 @@ export class Table<Row, Group extends string = never, Unique extends string = ne
 
   /** Deletes the other rows that hold one of the row's unique values. */
   #displace(scope: Scope, index: number, row: Row): void {
-    for (const [name, valueOf] of Object.entries<(row: Row) => string | undefined>(this.spec.unique ?? {})) {
-      const value = valueOf(row);
-      const holder = value === undefined ? undefined : this.#entries(scope, name, value).get(value);
+    for (const secondary of this.#secondaryList) {
+      const value = secondary.isUnique ? valuesOf(secondary, row)[0] : undefined;
+      if (value === undefined) continue;
+      const holder = scope.readSlot(this.#slot).secondary[secondary.position]?.get(value);
       if (holder !== undefined && this.spec.key(holder) !== this.spec.key(row)) {
         this.delete(scope, index, this.spec.key(holder));
       }
@@ -523,13 +533,13 @@ export class Table<Row, Group extends string = never, Unique extends string = ne
         // Fails if a stored row was modified, or if a value depends on more than the row.
         assert(entries.delete(value + suffix), "a stored row has its index entries");
         if (index.isCounted) data.addToCount(value, -1);
-        scope.fire(topic(index.topic, value));
+        scope.fire(this.#memberTopic(index.topic, value));
       }
 
       for (const value of current) {
         entries.set(value + suffix, after as Row);
         if (index.isCounted && !former.includes(value)) data.addToCount(value, 1);
-        scope.fire(topic(index.topic, value));
+        scope.fire(this.#memberTopic(index.topic, value));
       }
       scope.fire(index.topic);
     }

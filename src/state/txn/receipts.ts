@@ -29,6 +29,7 @@ const expiriesPerWriteMax = 1024;
 const markId = "evicted";
 
 const indexKeyOf = (index: number): string => String(index).padStart(indexDigits, "0");
+const afterMark = indexKeyOf(1);
 
 function resultsBytes(response: TxnResponse | null): number {
   return (response?.Results ?? []).reduce((sum, { KV }) => sum + overheadBytes + (KV?.Key.length ?? 0), 0);
@@ -44,6 +45,7 @@ export const receipts = new Table<Receipt, never, "byIndex" | "withResults">({
       (Response?.Results?.length ?? 0) > 0 ? indexKeyOf(Index) : undefined,
   },
   hasNoLastIndex: true,
+  isWatchedAsWhole: true,
   bytesOf: ({ Response }) => overheadBytes * (1 + (Response?.Errors?.length ?? 0)) + resultsBytes(Response),
 });
 
@@ -78,10 +80,6 @@ export function recordReceipt(
   const hasRows = (Ops ?? []).some(({ KV }) => KV === null || KV.Verb.startsWith("get"));
   const Response = hasRows || resultsBytes(response) > receiptResultsBytesMax ? null : response;
   receipts.put(scope, Index, { ...Idempotency, Index, Response });
-  assert(
-    receipts.find(scope, "byIndex", indexKeyOf(Index))?.ID === Idempotency.ID,
-    "a committed write has its receipt (RC3)",
-  );
 
   const outlastsResults = Idempotency.OutlastsResults === true;
   if (outlastsResults) while (receipts.bytes(scope) > receiptsBytesMax && evictResults(scope, Index));
@@ -91,14 +89,21 @@ export function recordReceipt(
     assert(rows.size === receipts.scan(scope).size, "each receipt has a log index of its own (RC4)");
     const oldest = rows.firstFrom("");
     if (oldest === undefined) return;
-    const isSurplus = rows.size > receiptsMax || receipts.bytes(scope) > receiptsBytesMax;
+    const isSurplus = hasSurplus(scope);
     if (!isSurplus && (evicted >= expiriesPerWriteMax || !isExpired(oldest, Idempotency.TimeMs))) return;
 
     assert(!isSurplus || rows.size > 1, "a single receipt is within the limits (RC5)");
     assert(isSurplus || oldest.ID !== Idempotency.ID, "a write does not expire its own receipt (RC3)");
-    if (outlastsResults && !isExpired(oldest, Idempotency.TimeMs)) evictEarly(scope, Index);
-    else evict(scope, Index, oldest);
+    if (outlastsResults && !isExpired(oldest, Idempotency.TimeMs)) {
+      evictEarly(scope, Index, oldest);
+      // The mark now comes first, and has not expired either.
+      if (!hasSurplus(scope)) return;
+    } else evict(scope, Index, oldest);
   }
+}
+
+function hasSurplus(scope: Scope): boolean {
+  return receipts.scan(scope).size > receiptsMax || receipts.bytes(scope) > receiptsBytesMax;
 }
 
 /** Drops the oldest stored results, and keeps their key. Returns false if there are none. */
@@ -108,12 +113,21 @@ function evictResults(scope: Scope, index: number): boolean {
   return oldest !== undefined;
 }
 
-/** Evicts the oldest receipt before its time, and moves the mark to it. With index 0, the mark expires first. */
-function evictEarly(scope: Scope, index: number): void {
-  const oldest = must(receipts.scanIndex(scope, "byIndex").firstFrom(indexKeyOf(1)), "a receipt is left");
+/**
+ * Evicts the oldest receipt before its time, and moves the mark to it. With index 0, the mark expires first, and is the
+ * `first` row if it exists.
+ */
+function evictEarly(scope: Scope, index: number, first: Receipt): void {
+  const mark = first.ID === markId ? first : undefined;
+  const oldest =
+    mark === undefined
+      ? first
+      : must(receipts.scanIndex(scope, "byIndex").firstFrom(afterMark), "a receipt is left");
   evict(scope, index, oldest);
-  const TimeMs = Math.max(oldest.TimeMs, receipts.get(scope, markId)?.TimeMs ?? 0);
-  receipts.put(scope, index, { ID: markId, Digest: "", TimeMs, Index: 0, Response: null });
+  if (mark !== undefined && mark.TimeMs >= oldest.TimeMs) return;
+
+  const after = { ID: markId, Digest: "", TimeMs: oldest.TimeMs, Index: 0, Response: null };
+  receipts.replace(scope, { key: markId, index, before: mark, after });
 }
 
 function evict(scope: Scope, index: number, receipt: Receipt): void {
@@ -129,7 +143,7 @@ export function* shrinkReceipts(scope: Scope, index: number, bytesMax: number): 
     const oldest = receipts.scanIndex(scope, "byIndex").firstFrom("");
     if (oldest === undefined) return;
     if (!outlastsResults) evict(scope, index, oldest);
-    else if (!evictResults(scope, index)) evictEarly(scope, index);
+    else if (!evictResults(scope, index)) evictEarly(scope, index, oldest);
     yield;
   }
 }
