@@ -163,7 +163,7 @@ export function compileDecoder(
       at,
     ) => `if (next === ${new MsgpackReader(wireKey).peekPair()} && reader.takeExact(k${at})) {
       const member = (value[${literal(key)}] = c${at}.decode(reader));
-      if (isWide(member)) keepWide(reader, p${at}, value);
+      if (typeof member === "number" && isWide(member)) keepWide(reader, p${at}, value);
       if (--left === 0) break;
       next = reader.peekPair();
     }`,

@@ -28,12 +28,25 @@ export function renderFactories(bodies: readonly string[]): string {
   return `export function findFactory(body) { switch (Bun.hash(body).toString(36)) {\n${cases.join("\n")}\n} }`;
 }
 
+/** Names the classes of readers and writers, so that the compiler calls their methods directly. */
+function withTypes(source: string): string {
+  const typed = source
+    .replace("findFactory(body)", "findFactory(body: string): Factory | undefined")
+    .replaceAll("decodeStruct(reader)", "decodeStruct(reader: MsgpackReader)")
+    .replaceAll("function encodeStruct(writer,", "function encodeStruct(writer: MsgpackWriter,");
+  return `// @ts-nocheck
+    import type { MsgpackReader } from "../msgpack/reader.ts";
+    import type { MsgpackWriter } from "../msgpack/writer.ts";
+    export type Factory = (scope: any) => unknown;
+    ${typed}`;
+}
+
 export async function codecPlugin(): Promise<BunPlugin> {
-  const contents = renderFactories(await collectCodecs());
+  const contents = withTypes(renderFactories(await collectCodecs()));
   return {
     name: "struct-codecs",
     setup(build) {
-      build.onLoad({ filter: /schema\/compiled-factories\.ts$/u }, () => ({ contents, loader: "js" }));
+      build.onLoad({ filter: /schema\/compiled-factories\.ts$/u }, () => ({ contents, loader: "ts" }));
     },
   };
 }
