@@ -115,3 +115,25 @@ test("a recording scope cannot write, and a modified row is noticed", () => {
   row.tags[0] = "y";
   expect(() => pets.delete(store, 2, "a\0b")).toThrow("a stored row has its index entries");
 });
+
+test("the readers of a table that is watched as a whole wake at a write of their row or value", () => {
+  const table = new Table<Pet, never, "byChip">({
+    name: "chipped-pets",
+    level: "scope",
+    key: ({ name }) => name,
+    unique: { byChip: ({ chip }) => chip },
+    isWatchedAsWhole: true,
+  });
+  const store = new StateStore();
+  const woken: number[] = [];
+  [(scope: Scope) => table.get(scope, "b"), (scope: Scope) => table.find(scope, "byChip", "c")].forEach(
+    (read, at) => {
+      const watch = new WatchSet();
+      read(store.recording(watch));
+      store.watches.watch(watch, () => void woken.push(at));
+    },
+  );
+  table.put(store, 1, { owner: "a", name: "b", tags: [], chip: "c" });
+  store.commit();
+  expect(woken.toSorted()).toEqual([0, 1]);
+});
