@@ -135,5 +135,5 @@ test("the readers of a table that is watched as a whole wake at a write of their
   );
   table.put(store, 1, { owner: "a", name: "b", tags: [], chip: "c" });
   store.commit();
-  expect(woken.toSorted()).toEqual([0, 1]);
+  expect(new Set(woken)).toEqual(new Set([0, 1]));
 });

@@ -365,8 +365,9 @@ export class Table<Row, Group extends string = never, Unique extends string = ne
       for (const value of current) entries.set(value + suffix, after);
       if (isSameValue(former, current)) continue;
       assert(!index.isCounted, "an amendment changes no count");
-      for (const value of [undefined, ...former, ...current])
+      for (const value of [undefined, ...former, ...current]) {
         owner.fire(this.#memberTopic(index.topic, value));
+      }
     }
     owner.markAmended(key);
   }
