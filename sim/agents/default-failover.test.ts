@@ -91,6 +91,14 @@ test.each([
   expect(result).toMatchObject({ hasElected: true, failed: 0, repeated: 0, lost: 0 });
 });
 
+test("without a successor, a request at a follower waits as long as with the normal timeout", () => {
+  const cluster = start();
+  const follower = followerOf(cluster);
+  for (const one of cluster.servers) if (one !== follower) one.stall(11_000);
+  cluster.pass(2_000);
+  expect(cluster.run(() => http(follower, "PUT /v1/kv/a", { body: "1" })).status).toBe(200);
+});
+
 test.each(["both", "replies"] as const)(
   "a cut of 3 s settles the writes at the old leader: %s",
   (direction) => {

@@ -66,6 +66,8 @@ export interface ConsensusStatus {
   readonly configurationIndex: number;
   /** Milliseconds since the last contact with the leader; 0 on the leader, `undefined` if never. */
   readonly lastContactMs: number | undefined;
+  /** Monotonic time of the normal election timeout, while this server has given up a silent leader before it. */
+  readonly normalTimeoutAtMs?: number | undefined;
   /** Highest commit index that the latest leader has announced, even if this log lags. At least `commitIndex`. */
   readonly leaderCommitIndex?: number;
   /** Milliseconds since a leader's last contact with a quorum; 0 for a sole voter, `undefined` in other roles. */

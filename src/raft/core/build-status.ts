@@ -32,6 +32,7 @@ export function statusOf(state: RaftState, role: Role, leading: LeaderState | un
     committedConfiguration: membership.committed.configuration,
     committedConfigurationIndex: membership.committed.index,
     lastContactMs: followers === undefined ? state.lastContactMs : undefined,
+    normalTimeoutAtMs: followers === undefined ? state.normalTimeoutAtMs : undefined,
     diskProblem: diskProblemOf(state),
     repair: state.repair?.lostEnd,
     followers: followers ?? [],

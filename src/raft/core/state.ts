@@ -62,6 +62,8 @@ export class RaftState {
   leader: Leader | undefined;
   /** Time of the last contact from the leader or the last granted vote. */
   lastContactMs: MonotonicMs | undefined;
+  /** End of the normal timeout, while this voter has given up a silent leader before it. */
+  normalTimeoutAtMs: number | undefined;
   snapshot: SnapshotMetadata | undefined;
   /** Set from the rejection of a leader until this server leads, or a leader continues or replaces its snapshot. */
   divergence: Divergence | undefined;

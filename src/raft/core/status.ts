@@ -74,6 +74,8 @@ export interface RaftStatus {
   readonly committedConfigurationIndex: LogIndex;
   /** Time of the last leader contact; undefined on a leader and before the first contact. */
   readonly lastContactMs: MonotonicMs | undefined;
+  /** See `RaftState`. */
+  readonly normalTimeoutAtMs: number | undefined;
   readonly diskProblem: "full" | "stalled" | undefined;
   /** Set while the log is under repair. See `HardState`. */
   readonly repair: LogEnd | undefined;

@@ -177,6 +177,7 @@ export class RaftNode implements Consensus {
       repairFromIndex: status.repair?.index,
       damage: this.#driver.scrubber.damage ?? this.#startDamage(status),
       lastContactMs: status.role === "leader" ? 0 : sinceContactMs,
+      normalTimeoutAtMs: status.normalTimeoutAtMs,
       leaderCommitIndex: status.leaderCommitIndex,
       quorumContactMs: quorumContactMs === undefined ? undefined : Math.max(0, nowMs - quorumContactMs),
       isDiverged: status.isDiverged,

@@ -76,6 +76,7 @@ export class ElectionTimer {
   recordContact(leaseMs?: number): void {
     const { nowMs, options, rules } = this.#state;
     this.#state.lastContactMs = nowMs;
+    this.#state.normalTimeoutAtMs = undefined;
     this.#leaseMs = leaseMs;
     this.#leaseEndMs = Math.max(this.#leaseEndMs, nowMs + rules.leaseWaitMs(leaseMs ?? 0));
     this.#releaseMs = Math.max(nowMs + options.heartbeatTimeoutMs, this.#leaseEndMs);
@@ -167,6 +168,7 @@ export class ElectionTimer {
     this.#shorten();
     // A voter without this timeout denies the early rounds. Their backoff must not outlast its normal timeout.
     this.#startOverMs = normalMs;
+    this.#state.normalTimeoutAtMs = normalMs;
   }
 
   /** Without a pre-vote, a false suspicion would depose the leader. */
