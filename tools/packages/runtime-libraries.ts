@@ -99,6 +99,8 @@ const runtimeLibraries: readonly RuntimeLibrary[] = [
   },
   { name: "libspng", license: "BSD-2-Clause AND libpng-2.0", repository: "randy408/libspng" },
   { name: "libwebp", license: "BSD-3-Clause", repository: "webmproject/libwebp" },
+  { name: "rcedit", license: "MIT", repository: "electron/rcedit" },
+  { name: "stb_image", license: "MIT", repository: "nothings/stb" },
 ];
 
 /** Throws if `versions` lacks a library's key, as after an upgrade of Bun that drops the library. */
