@@ -1,4 +1,5 @@
 /** Normalizes and validates `jwt-provider`. Source: Consul's config_entry_jwt_provider.go. */
+import { isBase64 } from "../../../../lib/bytes/base64.ts";
 import { quoteGo } from "../../../../lib/go/quote.ts";
 import type { JSONWebKeySet, JWTLocation, JWTProvider, RemoteJWKS } from "../jwt-provider.ts";
 import { asMultiError, first, metaProblems, type Problems } from "./problems.ts";
@@ -28,9 +29,7 @@ function* keySetProblems({ Local: local, Remote: remote }: JSONWebKeySet): Probl
   if (countOf([local.JWKS, local.Filename]) !== 1) {
     yield "must specify exactly one of String or filename for local keyset";
   }
-  if (!/^(?:[\w+/]{4})*(?:[\w+/]{2}==|[\w+/]{3}=)?$/u.test(local.JWKS) || local.JWKS.includes("_")) {
-    yield "JWKS must be valid base64 encoded string";
-  }
+  if (!isBase64(local.JWKS)) yield "JWKS must be valid base64 encoded string";
 }
 
 const discoveryTypes: readonly string[] = ["", "STRICT_DNS", "STATIC", "LOGICAL_DNS", "EDS", "ORIGINAL_DST"];
