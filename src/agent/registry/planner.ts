@@ -59,7 +59,7 @@ export interface PlannerDeps {
   readonly settings: AgentSettings;
 }
 
-/** What a command changes besides the service that is being planned. */
+/** Changes that a command makes besides the service that is being planned. */
 interface OtherChanges {
   /** IDs of the services that it removes. */
   readonly leaving?: ReadonlySet<string>;
