@@ -5,6 +5,7 @@
  * `SEQUENCE`, the agent's URL `AGENT`, and a time `now` or `in 2h`.
  */
 import { expect } from "bun:test";
+import { until } from "../../src/runtime/testing/until.ts";
 import { sharedFederation, type Federation, type Json, type Scope } from "./federation.ts";
 import { changesBetween, readState } from "./state.ts";
 
@@ -22,6 +23,8 @@ export type Seed = (world: World) => Promise<string | void>;
 export interface Row {
   readonly seed?: Seed;
   readonly changes: Readonly<Record<string, unknown>>;
+  /** The change reaches the agent by gossip, possibly after the response. */
+  readonly isGossiped?: true;
 }
 
 const hourMs = 3_600_000;
@@ -39,11 +42,14 @@ export async function openWorld(name: string): Promise<World> {
 
 export async function expectChanges(
   world: World,
-  { changes }: Row,
+  { changes, isGossiped }: Row,
   write: () => Promise<unknown>,
 ): Promise<void> {
   const before = await readState(world);
   await write();
+  if (isGossiped === true) {
+    await until("the gossip", async () => (await readState(world)).size > before.size, { timeoutMs: 25_000 });
+  }
   const after = await readState(world);
 
   const text = JSON.stringify(changesBetween(before, after), (_, value: unknown) =>

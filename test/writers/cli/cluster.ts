@@ -84,6 +84,7 @@ export const clusterRows: readonly CommandRow[] = [
   { run: "peering delete -name=NAME", seed: peering, changes: { "dc1 peering default/NAME": "deleted" } },
   {
     run: "event -name=NAME -node=host payload",
+    isGossiped: true,
     changes: {
       "dc1 event default/NAME": { created: { Name: "NAME", Payload: "payload", NodeFilter: "host" } },
     },
