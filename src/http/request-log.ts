@@ -6,6 +6,9 @@ import type { Clock } from "../lib/clock.ts";
 import { renderDuration } from "../lib/duration.ts";
 import { quoteGo } from "../lib/go/quote.ts";
 import type { Log, LogFields } from "../lib/log.ts";
+import { once } from "../lib/once.ts";
+import { commonNames } from "../wire/api/parameters.ts";
+import { areas, entriesOf } from "../wire/api/table.ts";
 import type { HttpRequest } from "./types.ts";
 
 const hidden = "<hidden>";
@@ -24,8 +27,13 @@ const queuePath = /^\/v1\/queue\//u;
 const reasonParam = /((?:^|&)reason=)[^&]*/gu;
 /** Their text is compared with stored values, such as a token's secret, or is a check's output. */
 const valueParams: ReadonlySet<string> = new Set(["filter", "match", "search", "note"]);
+/** The value of any other parameter is hidden: it may be a token under a wrong name. */
+const shownParams = once((): ReadonlySet<string> => {
+  const declared = areas.flatMap(entriesOf).flatMap(({ operation }) => Object.keys(operation.query ?? {}));
+  return new Set([...commonNames, ...declared].filter((name) => !valueParams.has(name)));
+});
 /** A name, also after a mistyped separator. */
-const paramName = /(?:^|[?;])([\w%]+)=/gu;
+const paramName = /(?:^|[?;])([^=?;]+)=/gu;
 /** The errors of a filter that quote a literal, up to the end of the message. Consul's servers have the same. */
 const filterLiteral = /(?<=Failed to (?:coerce value|compile regular expression) )".*/su;
 /** Shorter secrets are not redacted: they would match parts of ordinary words. */
@@ -59,7 +67,7 @@ function redactedParams(text: string): string {
 function withoutValues(text: string): string {
   return text.replace(/[^&]+/gu, (param) => {
     for (const { 0: start, 1: name = "", index } of param.matchAll(paramName)) {
-      if (valueParams.has(decoded(name).toLowerCase())) return param.slice(0, index) + start + hidden;
+      if (!shownParams().has(decoded(name).toLowerCase())) return param.slice(0, index) + start + hidden;
     }
     return param;
   });

@@ -1,10 +1,8 @@
 /** Validates the query of a write that would change more than intended if it ignored a parameter. */
 import { parseDuration } from "../../lib/duration.ts";
 import type { Parameters } from "../../wire/api/operation.ts";
+import { commonNames } from "../../wire/api/parameters.ts";
 import { HttpError, type QueryParams } from "../types.ts";
-
-/** Clients may send these with any request. */
-const commonNames = new Set(["token", "ns", "namespace", "partition", "ap", "pretty", "stale", "consistent"]);
 
 /** Throws `HttpError` 400 for an unknown parameter, and for a narrowing one that would have no effect. */
 export function checkStrictQuery(query: QueryParams, declared: Parameters): void {
