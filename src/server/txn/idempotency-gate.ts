@@ -7,6 +7,7 @@
 import { createHash } from "node:crypto";
 import * as codes from "../../domain/errors/codes.ts";
 import type { Clock } from "../../lib/clock.ts";
+import { InFlightMap } from "../../lib/collections/in-flight-map.ts";
 import type { GatedConsensus } from "../../fsm/propose.ts";
 import { namespaceScopes } from "../../state/namespaces/table.ts";
 import type { Scope } from "../../state/store/scope.ts";
@@ -37,7 +38,10 @@ const digestBytes = 16;
 const transitMs = 15_000;
 
 export class IdempotencyGate {
-  readonly #inFlight = new Map<string, { readonly Digest: string; readonly outcome: Promise<unknown> }>();
+  readonly #inFlight = new InFlightMap<
+    string,
+    { readonly Digest: string; readonly outcome: Promise<unknown> }
+  >();
   #epoch = "";
   #offsetMs = 0;
 
@@ -60,7 +64,7 @@ export class IdempotencyGate {
         );
       }
       const OutlastsResults = leader.server.consensus.gate.has(features.lastingReceipts) || undefined;
-      const outcome = run({ ...head, OutlastsResults }).finally(() => this.#inFlight.delete(name));
+      const outcome = run({ ...head, OutlastsResults }).finally(() => this.#inFlight.take(name));
       this.#inFlight.set(name, { Digest: head.Digest, outcome });
       return outcome;
     }
