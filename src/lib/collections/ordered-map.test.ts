@@ -13,6 +13,7 @@ test("a prefix gives the rows whose keys start with it, in order", () => {
       const wanted = [...new Set(keys)].filter((one) => one.startsWith(prefix)).sort();
       expect(map.valuesWithPrefix(prefix)).toEqual(wanted);
       expect([...map.withPrefix(prefix)]).toEqual(wanted.map((one) => [one, one]));
+      expect(map.first()).toBe(keys.toSorted()[0]);
     }),
   );
 });
@@ -59,6 +60,7 @@ test("deleting ranges of a deep tree leaves the other keys, their count and all 
         const gone = keys.splice(start % Math.max(1, keys.length), 1 + extra);
         expect(map.deleteRange(gone[0] ?? "", gone.at(-1) ?? "")).toBe(gone.length);
         expect([map.size, map.valuesWithPrefix("").join()]).toEqual([keys.length, keys.join()]);
+        expect(map.first()).toBe(keys[0]);
       }
       for (const [copy, joined] of copies) expect(copy.valuesWithPrefix("").join()).toBe(joined);
     }),

@@ -72,8 +72,9 @@ export class OrderedMap<V> {
 
   /** Returns the values whose key starts with `prefix`, in order. About three times faster than `withPrefix`. */
   valuesWithPrefix(prefix: string): V[] {
-    const end = afterPrefix(prefix);
     const values: V[] = [];
+    if (this.#tree.size === 0) return values;
+    const end = afterPrefix(prefix);
     if (end === undefined) {
       // All later keys have the prefix. Unlike `forRange`, the iterator compares no keys on its way.
       for (const entry of this.#tree.entries(prefix, [])) values.push(entry[1]);
@@ -115,6 +116,11 @@ export class OrderedMap<V> {
       if (!key.startsWith(prefix)) return;
       yield value;
     }
+  }
+
+  /** Returns the value of the least key, without comparing keys. */
+  first(): V | undefined {
+    return this.#tree.nextHigherPair(undefined)?.[1];
   }
 
   /** Returns the value of the first key that is not less than `key`. O(log n). */

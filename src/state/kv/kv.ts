@@ -156,9 +156,13 @@ export function kvRelease(scope: Scope, index: number, key: string): void {
 /** Deletes a key; nothing happens if it is missing. */
 export function kvDelete(scope: Scope, index: number, key: string): void {
   const existing = kvs.get(scope, key);
-  if (existing === undefined) return;
-  addTombstone(scope, index, key);
-  remove(scope, index, [existing]);
+  if (existing !== undefined) kvDeleteEntry(scope, index, existing);
+}
+
+/** Like `kvDelete`, for a caller that has just looked up the stored entry. */
+export function kvDeleteEntry(scope: Scope, index: number, entry: DirEntry): void {
+  addTombstone(scope, index, entry.Key);
+  remove(scope, index, [entry]);
 }
 
 /** Deletes a key if its ModifyIndex matches. Returns true if it was deleted or did not exist. */
@@ -170,7 +174,7 @@ export function kvDeleteCas(
   const existing = kvs.get(scope, given.Key);
   if (existing === undefined) return true;
   if (existing.ModifyIndex !== given.ModifyIndex) return false;
-  kvDelete(scope, index, given.Key);
+  kvDeleteEntry(scope, index, existing);
   return true;
 }
 

@@ -37,7 +37,7 @@ export function markSequence(scope: Scope, Index: number, key: string): void {
   if (KeyIndex <= (sequenceMarks.get(scope, Prefix)?.KeyIndex ?? 0)) return;
   sequenceMarks.put(scope, Index, { Prefix, KeyIndex, Index });
   while (sequenceMarks.bytes(scope) > sequenceMarksBytesMax) {
-    const oldest = sequenceMarks.scanIndex(scope, "byIndex").firstFrom("");
+    const oldest = sequenceMarks.scanIndex(scope, "byIndex").first();
     if (oldest === undefined) return;
     sequenceMarks.delete(scope, Index, oldest.Prefix);
   }

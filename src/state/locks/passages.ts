@@ -45,7 +45,7 @@ class Passages {
     this.#idsByAge.set(age, id);
     this.#bytes += overheadBytes + id.length;
     while (this.#bytes > bytesMax) {
-      this.delete(must(this.#idsByAge.firstFrom(""), "counted bytes have an opening"));
+      this.delete(must(this.#idsByAge.first(), "counted bytes have an opening"));
     }
   }
 

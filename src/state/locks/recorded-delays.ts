@@ -42,12 +42,12 @@ export class RecordedDelays {
   }
 
   get oldest(): Pick<LockDelayRecord, "Time" | "DelayMs"> | undefined {
-    return this.#runs.size === 0 ? undefined : this.#runs.firstFrom("");
+    return this.#runs.first();
   }
 
   /** Drops the oldest delay, and those after it with the same time and length. */
   dropOldest(): void {
-    const run = this.#runs.firstFrom("");
+    const run = this.#runs.first();
     if (run === undefined) return;
     this.#runs.delete(run.id);
     this.#droppedCount += run.count;

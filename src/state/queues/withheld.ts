@@ -11,7 +11,7 @@ import { queueGroup } from "./item-state.ts";
 
 /** Returns the time at which the first delay ends; `undefined` if no item is delayed. */
 export function nextDueMs(scope: Scope): number | undefined {
-  const item = kvs.scanIndex(scope, "withheld").firstFrom("")?.Item;
+  const item = kvs.scanIndex(scope, "withheld").first()?.Item;
   return item?.State === "delayed" ? item.DueAt : undefined;
 }
 

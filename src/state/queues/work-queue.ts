@@ -5,7 +5,7 @@
 import * as codes from "../../domain/errors/codes.ts";
 import { applyAgain, type CoordinationReply, type CoordinationRequest } from "../../wire/locks/structs.ts";
 import type { DirEntry } from "../../wire/kv/structs.ts";
-import { kvAssign, kvDelete, kvMaxIndex, kvUnlock } from "../kv/kv.ts";
+import { kvAssign, kvDeleteEntry, kvMaxIndex, kvUnlock } from "../kv/kv.ts";
 import { isSequenceKey } from "../../domain/sequence-keys.ts";
 import { kvs } from "../kv/tables.ts";
 import { sessions } from "../sessions/table.ts";
@@ -102,7 +102,7 @@ export function finishItem(
   const item = kvs.get(scope, Key);
   if (item?.Session.toLowerCase() !== Session.toLowerCase()) return progress("failed", index);
   const failure = { reason: Reason || released.reason, delayMs: Delay === null ? undefined : wholeMs(Delay) };
-  if (Op === "ack") kvDelete(scope, index, Key);
+  if (Op === "ack") kvDeleteEntry(scope, index, item);
   else kvUnlock(scope, index, item, IsUncounted ? "uncounted" : failure);
   assert(Op !== "ack" || !kvs.has(scope, Key), "an acknowledged item leaves its queue (WQ10)");
   return progress("done", index);

@@ -374,13 +374,17 @@ export class Table<Row, Group extends string = never, Unique extends string = ne
 
   /** Returns the deleted row. A missing row changes nothing. */
   delete(scope: Scope, index: number, key: string): Row | undefined {
-    const owner = scope.owning(this.spec.level);
-    const before = owner.readSlot(this.#slot).rows.get(key);
-    if (before === undefined) return undefined;
-    const data = owner.writeSlot(this.#slot);
-    data.rows.delete(key);
-    this.#changed(owner, data, { key, index, before, after: undefined });
+    const before = scope.owning(this.spec.level).readSlot(this.#slot).rows.get(key);
+    if (before !== undefined) this.remove(scope, { key, index, before, after: undefined });
     return before;
+  }
+
+  /** Like `delete`, for a caller that has just looked up the stored row. */
+  remove(scope: Scope, change: Change<Row> & { readonly before: Row; readonly after: undefined }): void {
+    const owner = scope.owning(this.spec.level);
+    const data = owner.writeSlot(this.#slot);
+    assert(data.rows.delete(change.key), "a deletion names a stored row");
+    this.#changed(owner, data, change);
   }
 
   /** Deletes stored rows that are adjacent and in key order. Several times faster than a `delete` of each. */

@@ -87,7 +87,7 @@ export function recordReceipt(
   for (let evicted = 0; ; evicted += 1) {
     const rows = receipts.scanIndex(scope, "byIndex");
     assert(rows.size === receipts.scan(scope).size, "each receipt has a log index of its own (RC4)");
-    const oldest = rows.firstFrom("");
+    const oldest = rows.first();
     if (oldest === undefined) return;
     const isSurplus = hasSurplus(scope);
     if (!isSurplus && (evicted >= expiriesPerWriteMax || !isExpired(oldest, Idempotency.TimeMs))) return;
@@ -108,7 +108,7 @@ function hasSurplus(scope: Scope): boolean {
 
 /** Drops the oldest stored results, and keeps their key. Returns false if there are none. */
 function evictResults(scope: Scope, index: number): boolean {
-  const oldest = receipts.scanIndex(scope, "withResults").firstFrom("");
+  const oldest = receipts.scanIndex(scope, "withResults").first();
   if (oldest !== undefined) receipts.put(scope, index, { ...oldest, Response: null });
   return oldest !== undefined;
 }
@@ -132,7 +132,7 @@ function evictEarly(scope: Scope, index: number, first: Receipt): void {
 
 function evict(scope: Scope, index: number, receipt: Receipt): void {
   const bytesBefore = receipts.bytes(scope);
-  receipts.delete(scope, index, receipt.ID);
+  receipts.remove(scope, { key: receipt.ID, index, before: receipt, after: undefined });
   assert(receipts.bytes(scope) <= bytesBefore - overheadBytes, "each eviction frees memory (RC6)");
 }
 
@@ -140,7 +140,7 @@ function evict(scope: Scope, index: number, receipt: Receipt): void {
 export function* shrinkReceipts(scope: Scope, index: number, bytesMax: number): SlicedWork<void> {
   const outlastsResults = lastReceipt(scope)?.OutlastsResults === true;
   while (receipts.bytes(scope) > bytesMax) {
-    const oldest = receipts.scanIndex(scope, "byIndex").firstFrom("");
+    const oldest = receipts.scanIndex(scope, "byIndex").first();
     if (oldest === undefined) return;
     if (!outlastsResults) evict(scope, index, oldest);
     else if (!evictResults(scope, index)) evictEarly(scope, index, oldest);
