@@ -7,7 +7,7 @@ import { renderDuration } from "../lib/duration.ts";
 import { quoteGo } from "../lib/go/quote.ts";
 import type { Log, LogFields } from "../lib/log.ts";
 import { once } from "../lib/once.ts";
-import { commonNames } from "../wire/api/parameters.ts";
+import { commonNames } from "../wire/api/operation.ts";
 import { areas, entriesOf } from "../wire/api/table.ts";
 import type { HttpRequest } from "./types.ts";
 

@@ -1,7 +1,6 @@
 /** Validates the query of a write that would change more than intended if it ignored a parameter. */
 import { parseDuration } from "../../lib/duration.ts";
-import type { Parameters } from "../../wire/api/operation.ts";
-import { commonNames } from "../../wire/api/parameters.ts";
+import { commonNames, type Parameters } from "../../wire/api/operation.ts";
 import { HttpError, type QueryParams } from "../types.ts";
 
 /** Throws `HttpError` 400 for an unknown parameter, and for a narrowing one that would have no effect. */

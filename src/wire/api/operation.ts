@@ -34,6 +34,11 @@ export interface Parameter<Kind extends ParameterKind = ParameterKind> {
 
 export type Parameters = Readonly<Record<string, Parameter>>;
 
+/** Clients may send these with any request. */
+export const commonNames: ReadonlySet<string> = new Set(
+  "token ns namespace partition ap pretty stale consistent".split(" "),
+);
+
 export const flag = (description: string, response?: Content): Parameter<"flag"> => ({
   kind: "flag",
   description,

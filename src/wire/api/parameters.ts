@@ -1,18 +1,6 @@
 /** Query parameters shared by many operations. `docs/reference/http-api.md` explains each group once. */
 import { duration, flag, text, texts, integerParameter } from "./operation.ts";
 
-/** Clients may send these with any request. */
-export const commonNames: ReadonlySet<string> = new Set([
-  "token",
-  "ns",
-  "namespace",
-  "partition",
-  "ap",
-  "pretty",
-  "stale",
-  "consistent",
-]);
-
 /** Accepted by every request that a server handles. */
 export const datacenter = { dc: text("Datacenter to query. Defaults to the agent's own.") } as const;
 
