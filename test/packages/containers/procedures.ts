@@ -156,7 +156,6 @@ test(
     await expectHealthy("upgraded");
     await follow(rollback);
     expect(await versions()).toEqual(before);
-    await follow(blocksUnder("Go back to an earlier data format")[0]);
     await expectHealthy("rolled-back");
   },
   slowMs,
