@@ -1,4 +1,4 @@
-/** The opening sections of the CLI reference. The generator continues its last section with a table. */
+/** The opening sections of the CLI reference. The generator continues its last sentence with a list of commands. */
 export const cliIntroduction = `# Command line (CLI)
 
 <!-- Generated from the command definitions by tools/docs/cli-page.ts. Do not edit. -->
@@ -128,5 +128,5 @@ exits too.
 | 127 | unknown or missing command |
 | 128 + N | ended by signal N, such as 130 after \`Ctrl-C\`. Commands that run until interrupted exit with 0 or 1 |
 
-These commands differ:
+These commands have their own exit codes, which their sections list:
 `;

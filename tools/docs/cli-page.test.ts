@@ -25,3 +25,10 @@ test("a shared flag is described once, and linked from its commands", async () =
   expect(page).toContain("[`-sites`](#sites)");
   expect(page).toContain("[`-format`](#json-output)");
 });
+
+test("a command names the flags that another one describes, and has its exit codes", async () => {
+  const section = (await cliPage()).split(/^#+ /mu).find((text) => text.startsWith("mirror update\n"));
+  expect(section).toMatch(/^Flags as in \[`mirror create`\]\(#mirror-create\): .*`-from=<value>`/mu);
+  expect(section).not.toContain("| `-from=<value>` |");
+  expect(section).toContain("Exit codes: **0** success");
+});

@@ -8,11 +8,13 @@ import type { Flag, FlagTable } from "../../src/lib/go/flag-table.ts";
 import { paragraphsOf, type HelpPage } from "../../src/lib/go/help-page.ts";
 import { cliIntroduction } from "./cli-introduction.ts";
 import { notesOf } from "./notes.ts";
+import { shareRows, type Row, type Table } from "./shared-rows.ts";
 
-interface Documented {
-  readonly name: string;
+/** A command or a group of commands. Its rows are its own flags. */
+interface Documented extends Table {
   readonly synopsis: string;
   readonly page: HelpPage;
+  readonly sharedFlagLinks: readonly string[];
 }
 
 const proseColumns = 116;
@@ -77,72 +79,73 @@ function exitCodesOf({ exitCodes = {} }: HelpPage): string {
 
 type NamedFlag = readonly [name: string, flag: Flag<unknown>];
 
-function flagTableOf(flags: readonly NamedFlag[]): string {
+function flagRowOf([name, flag]: NamedFlag): Row {
+  return { name: `\`${flagSyntax(name, flag)}\``, cells: [markdownOf(describeFlag(flag))] };
+}
+
+function flagTableOf(rows: readonly Row[]): string {
   return tableOf(
     ["Flag", "Meaning"],
-    flags.map(([name, flag]) => [`\`${flagSyntax(name, flag)}\``, markdownOf(describeFlag(flag))]),
+    rows.map(({ name, cells }) => [name, ...cells]),
   );
 }
 
-/** Renders a command's own flags as a table, and its shared flags as links. */
-function flagBlocksOf(flags: readonly NamedFlag[]): readonly string[] {
-  const anchorOf = ([name, flag]: NamedFlag): string | undefined =>
-    Object.entries(sharedFlags).find(([, table]) => table[name] === flag)?.[0];
-  const own = flags.filter((flag) => anchorOf(flag) === undefined);
-  const links = flags
-    .filter((flag) => !own.includes(flag))
-    .map((flag) => `[\`-${flag[0]}\`](#${anchorOf(flag) ?? ""})`);
-  return [
-    ...(own.length === 0 ? [] : [flagTableOf(own)]),
-    ...(links.length === 0 ? [] : [`Shared flags: ${links.join(", ")}`]),
-  ];
+/** Returns a link to the description of a shared flag, or undefined for any other flag. */
+function sharedFlagLinkOf([name, flag]: NamedFlag): string | undefined {
+  const anchor = Object.entries(sharedFlags).find(([, table]) => table[name] === flag)?.[0];
+  return anchor === undefined ? undefined : `[\`-${name}\`](#${anchor})`;
 }
 
-function sectionOf({ name, page }: Documented): string {
+async function loadCommand({ name, synopsis, load }: (typeof registry)[number]): Promise<Documented> {
+  const page = (await load())?.page ?? agentPage;
+  // The configuration reference has the agent's flags beside their keys.
+  const flags = page === agentPage ? [] : flagsIn(page.flags, "command");
+  return {
+    title: name,
+    link: linkTo(name),
+    synopsis,
+    page,
+    rows: flags.filter((flag) => sharedFlagLinkOf(flag) === undefined).map(flagRowOf),
+    sharedFlagLinks: flags.flatMap((flag) => sharedFlagLinkOf(flag) ?? []),
+  };
+}
+
+function sectionOf({ title: name, page, reference, rows, sharedFlagLinks }: Documented): string {
   const isGroup = isGroupName(name);
   const [summary = "", ...rest] = paragraphsOf(page, "proconsul").map((paragraph) =>
     paragraph.kind === "prose"
       ? wrapText(markdownOf(paragraph.text), proseColumns).join("\n")
       : fenced(paragraph.lines),
   );
-  // The configuration reference has the agent's flags beside their keys.
-  const flags = page === agentPage ? [] : flagsIn(page.flags, "command");
   const shared = sharedFlags[name];
   return [
     `${name.includes(" ") ? "###" : "##"} ${name}`,
     ...(isGroup ? [] : [`\`proconsul ${page.usage}\``]),
     summary,
     ...rest,
-    ...(page.exitCodes === undefined ? [] : ["It has [exit codes](#exit-codes) of its own."]),
-    ...flagBlocksOf(flags),
+    ...(page.exitCodes === undefined ? [] : [`Exit codes: ${exitCodesOf(page)}`]),
+    ...(reference === undefined ? [] : [`Flags ${reference}`]),
+    ...(rows.length === 0 ? [] : [flagTableOf(rows)]),
+    ...(sharedFlagLinks.length === 0 ? [] : [`Shared flags: ${sharedFlagLinks.join(", ")}`]),
     ...(shared === undefined
       ? []
-      : ["Its subcommands share these flags:", flagTableOf(flagsIn(shared, "command"))]),
+      : ["Its subcommands share these flags:", flagTableOf(flagsIn(shared, "command").map(flagRowOf))]),
     ...(name in guides ? [`See ${guides[name]}.`] : []),
     ...notesOf("cli", name).map((note) => note.trimEnd()),
   ].join("\n\n");
 }
 
 export async function cliPage(): Promise<string> {
-  const all = await Promise.all(
-    registry.map(async ({ name, synopsis, load }) => ({
-      name,
-      synopsis,
-      page: (await load())?.page ?? agentPage,
-    })),
-  );
+  const all = shareRows(await Promise.all(registry.map(loadCommand)));
   const withCodes = all.filter(({ page }) => page.exitCodes !== undefined);
-  const topLevel = all.filter(({ name }) => !name.includes(" "));
+  const topLevel = all.filter(({ title }) => !title.includes(" "));
   const parts = [
     cliIntroduction.trimEnd(),
-    tableOf(
-      ["Command", "Exit codes"],
-      withCodes.map(({ name, page }) => [linkTo(name), exitCodesOf(page)]),
-    ),
+    withCodes.map(({ link }) => link).join(", "),
     "## Commands",
     tableOf(
       ["Command", "Purpose"],
-      topLevel.map(({ name, synopsis }) => [linkTo(name), synopsis]),
+      topLevel.map(({ link, synopsis }) => [link, synopsis]),
     ),
     ...all.map(sectionOf),
   ];

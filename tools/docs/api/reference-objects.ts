@@ -4,6 +4,7 @@ import type { Codec, ScalarKind } from "../../../src/wire/schema/codec.ts";
 import { bareName } from "../../../src/wire/schema/struct.ts";
 import { configStructs } from "../../../src/wire/structs/config/entry.ts";
 import { collectSections } from "../config-entries/objects.ts";
+import { includesRow, shareRows, type Row, type Table } from "../shared-rows.ts";
 import { fieldDoc } from "./field-docs/lookup.ts";
 import type { UnionContent } from "../../../src/wire/api/operation.ts";
 import { formOf, type StructForm } from "../../../src/wire/api/schema-registry.ts";
@@ -46,29 +47,48 @@ const configObjects = new Map(
   collectSections().flatMap(({ nested }) => nested.map(({ members, title }) => [members, title] as const)),
 );
 
-/** Types of the fields that the page describes once. */
-const commonFields: ReadonlyMap<string, string> = new Map([
-  ["Namespace", "string"],
-  ["Partition", "string"],
-  ["PeerName", "string"],
-  ["CreateIndex", "number"],
-  ["ModifyIndex", "number"],
-]);
+function fieldRow(struct: string, name: string, type: string): Row {
+  return { name: code(name), cells: [type, cell(fieldDoc(struct, name) ?? "")] };
+}
 
-type FieldRow = readonly [name: string, type: string, description: string];
+/** Fields that the page describes once. */
+const commonFields: readonly Row[] = Object.entries({
+  Namespace: "string",
+  Partition: "string",
+  PeerName: "string",
+  CreateIndex: "number",
+  ModifyIndex: "number",
+  Hash: "base64",
+  Index: "number",
+  LastContact: "duration",
+  KnownLeader: "boolean",
+  ConsistencyLevel: "string",
+  NotModified: "boolean",
+  Backend: "number",
+  ResultsFilteredByACLs: "boolean",
+}).map(([name, type]) => fieldRow("*", name, type));
 
-const isCommon = ([name, type, description]: FieldRow): boolean =>
-  commonFields.get(name) === type && description === fieldDoc("*", name);
-
-function tableOf(rows: readonly FieldRow[]): string {
-  const lines = rows.map(
-    ([name, type, description]) => `| ${code(name)} | ${type} | ${cell(description)} |\n`,
-  );
+function tableOf(rows: readonly Row[]): string {
+  const lines = rows.map(({ name, cells }) => `| ${name} | ${cells.join(" | ")} |\n`);
   return `| Field | Type | Description |\n|---|---|---|\n${lines.join("")}`;
 }
 
 export function commonFieldsTable(): string {
-  return tableOf([...commonFields].map(([name, type]) => [name, type, fieldDoc("*", name) ?? ""]));
+  return tableOf(commonFields);
+}
+
+interface ObjectTable extends Table {
+  readonly commonRows: readonly Row[];
+}
+
+function fieldsText({ reference, rows, commonRows }: ObjectTable): string {
+  const names = commonRows.map(({ name }) => name);
+  const blocks = [
+    ...(reference === undefined ? [] : [`Fields ${reference}\n`]),
+    ...(rows.length === 0 ? [] : [tableOf(rows)]),
+    ...(names.length === 0 ? [] : [`[Common fields](#common-fields): ${names.join(", ")}\n`]),
+  ];
+  return blocks.length === 0 ? "Has no fields.\n" : blocks.join("\n");
 }
 
 /** Collects the structs that the page refers to. Config entries and their parts link to their own reference instead. */
@@ -99,26 +119,25 @@ export class ObjectRegistry {
     const bodies = new Map<string, string>();
     for (const [name, structs] of this.#unions)
       bodies.set(name, `One of:\n\n${structs.map((one) => `* ${this.nameOf(one)}\n`).join("")}`);
+
+    const objects: ObjectTable[] = [];
     // The map grows during iteration: a field may refer to a new struct.
-    for (const [name, form] of this.#structs) bodies.set(name, this.#fieldTable(name, form));
+    for (const [name, form] of this.#structs) objects.push(this.#objectTable(name, form));
+    for (const object of shareRows(objects)) bodies.set(object.title, fieldsText(object));
+
     return [...bodies]
       .toSorted(([a], [b]) => (a.toLowerCase() < b.toLowerCase() ? -1 : 1))
       .map(([name, body]) => `${headingOf(name)}\n\n${body}`)
       .join("\n");
   }
 
-  #fieldTable(struct: string, { members }: StructForm): string {
-    if (members.length === 0) return "Has no fields.\n";
-    const rows = members.map(({ name, codec }): FieldRow => [
-      name,
-      this.nameOf(codec),
-      fieldDoc(struct, name) ?? "",
-    ]);
-    const specific = rows.filter((row) => !isCommon(row));
-    const common = rows.filter(isCommon).map(([name]) => code(name));
-    return [
-      ...(specific.length === 0 ? [] : [tableOf(specific)]),
-      ...(common.length === 0 ? [] : [`[Common fields](#common-fields): ${common.join(", ")}\n`]),
-    ].join("\n");
+  #objectTable(struct: string, { members }: StructForm): ObjectTable {
+    const rows = members.map(({ name, codec }) => fieldRow(struct, name, this.nameOf(codec)));
+    return {
+      title: struct,
+      link: linkTo(struct),
+      rows: rows.filter((row) => !includesRow(commonFields, row)),
+      commonRows: rows.filter((row) => includesRow(commonFields, row)),
+    };
   }
 }

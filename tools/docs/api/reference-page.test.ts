@@ -52,3 +52,9 @@ test("an object only names a common field, unless the field has another meaning 
   expect(sectionOf("DirEntry")).not.toContain("| `ModifyIndex` |");
   expect(sectionOf("MirrorFeed")).toContain("| `Namespace` |");
 });
+
+test("an object names the fields that a similar object describes", () => {
+  const section = objects.find(({ name }) => name === "ACLTokenListStub")?.section;
+  expect(section).toMatch(/^Fields as in \[ACLToken\]\(#acltoken-object\): `AccessorID`/mu);
+  expect(section).not.toContain("| `AccessorID` |");
+});

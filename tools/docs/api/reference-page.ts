@@ -30,8 +30,8 @@ To generate a client, use the [OpenAPI document](#openapi).
 * **Path parameters** are percent-encoded: a space is \`%20\`.
 * **Request and response bodies** are JSON unless noted otherwise. \`?pretty\` indents the response.
 * **ACL tokens** go in the \`X-Consul-Token\` or \`Authorization: Bearer …\` header. With [ACLs](../secure/acl.md) enabled,
-  the token needs the permissions listed under "ACL required". Lists omit results that the token may not read,
-  and then set the \`X-Consul-Results-Filtered-By-ACLs\` header.
+  the token needs the permissions listed under "ACL required". An endpoint without that line requires none.
+  Lists omit results that the token may not read, and then set the \`X-Consul-Results-Filtered-By-ACLs\` header.
 * **Namespaces.** \`ns\` or the header \`X-Consul-Namespace\` selects a [namespace](../secure/namespaces.md). \`partition\` must be \`default\`.
 
 An error response has one of these status codes and a one-line message:
@@ -62,7 +62,9 @@ const groupTitles: readonly (readonly [title: string, parameters: Parameters])[]
   ["Agent cache", groups.cached],
   ["Idempotency keys", groups.idempotency],
 ];
-const shared: ReadonlySet<Parameter> = new Set(groupTitles.flatMap(([, all]) => Object.values(all)));
+const commonRows: ReadonlySet<string> = new Set(
+  groupTitles.flatMap(([, all]) => Object.entries(all).map(parameterRow)),
+);
 
 const waiting = `Reads return an \`X-Consul-Index\` header. Pass its value as \`index\` to block until
 the result changes or the wait time expires:
@@ -94,19 +96,18 @@ export function referencePage(): string {
     readFileSync(join(import.meta.dirname, "request-values.md"), "utf8"),
     ...sections,
     `## Objects\n\n${objectsIntroduction}\n${objects.sections()}`,
-    `## ACL permissions\n\n${permissionsTable()}`,
   ].join("\n");
 }
 
 function groupText([title, parameters]: (typeof groupTitles)[number]): string {
   const more = parameters === groups.blocking ? `${waiting}\n` : "";
-  return `### ${title}\n\n${more}${parameterTable(parameterRows(parameters))}`;
+  return `### ${title}\n\n${more}${parameterTable(Object.entries(parameters))}`;
 }
 
 function entryText({ path, method, operation }: Entry, objects: ObjectRegistry): string {
   const { summary, details, permissions, query = {}, body, response, example } = operation;
-  const specific = Object.entries(query).filter(([, parameter]) => !shared.has(parameter));
-  const common = Object.entries(query).filter(([, parameter]) => shared.has(parameter));
+  const specific = Object.entries(query).filter((one) => !commonRows.has(parameterRow(one)));
+  const common = Object.entries(query).filter((one) => commonRows.has(parameterRow(one)));
   const facts = [
     ...(permissions.length === 0 ? [] : [`ACL required: ${codes(permissions)}`]),
     ...(body === undefined ? [] : [`Body: ${contentText(body, objects)}`]),
@@ -115,28 +116,25 @@ function entryText({ path, method, operation }: Entry, objects: ObjectRegistry):
       ? []
       : [`[Common parameters](#common-parameters): ${codes(common.map(([name]) => name))}`]),
   ];
-  const rows = parameterRows(Object.fromEntries(specific));
   return [
     `### ${method} ${path}\n`,
     `${summary}\n`,
     `${facts.map((fact) => `* ${fact}`).join("\n")}\n`,
-    ...(rows.length === 0 ? [] : [parameterTable(rows)]),
+    ...(specific.length === 0 ? [] : [parameterTable(specific)]),
     ...(details === undefined ? [] : [`${details}\n`]),
     ...(example === undefined ? [] : [`\`\`\`sh\n${example}\n\`\`\`\n`]),
   ].join("\n");
 }
 
-function parameterRows(parameters: Parameters): string[] {
-  return Object.entries(parameters).map(
-    ([name, { kind, description, isRepeated }]) =>
-      `| ${code(kind === "flag" ? name : `${name}=`)} | ${cell(description)}${
-        isRepeated === true ? " Repeatable." : ""
-      } |`,
-  );
+type NamedParameter = readonly [name: string, parameter: Parameter];
+
+function parameterRow([name, { kind, description, isRepeated }]: NamedParameter): string {
+  const more = isRepeated === true ? " Repeatable." : "";
+  return `| ${code(kind === "flag" ? name : `${name}=`)} | ${cell(description)}${more} |`;
 }
 
-function parameterTable(rows: readonly string[]): string {
-  return `| Parameter | Description |\n|---|---|\n${rows.join("\n")}\n`;
+function parameterTable(parameters: readonly NamedParameter[]): string {
+  return `| Parameter | Description |\n|---|---|\n${parameters.map(parameterRow).join("\n")}\n`;
 }
 
 function contentText(content: Content, objects: ObjectRegistry): string {
@@ -144,18 +142,6 @@ function contentText(content: Content, objects: ObjectRegistry): string {
   if (!isOpaqueContent(content)) return objects.nameOf(content);
   if (content.media === "") return "empty";
   return content.media === "application/json" ? `JSON: ${content.description}` : content.description;
-}
-
-function permissionsTable(): string {
-  const requests = new Map<string, string[]>();
-  for (const { path, method, operation } of areas.flatMap(entriesOf)) {
-    for (const permission of operation.permissions.length === 0 ? ["none"] : operation.permissions)
-      requests.set(permission, [...(requests.get(permission) ?? []), code(`${method} ${path}`)]);
-  }
-  const rows = [...requests]
-    .toSorted(([a], [b]) => (a < b ? -1 : 1))
-    .map(([permission, all]) => `| ${code(permission)} | ${all.join(", ")} |`);
-  return `| Permission | Endpoints |\n|---|---|\n${rows.join("\n")}\n`;
 }
 
 function codes(texts: readonly string[]): string {
