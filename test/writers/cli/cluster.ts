@@ -1,4 +1,5 @@
 import { expect } from "bun:test";
+import { until } from "../../../src/runtime/testing/until.ts";
 import type { Seed } from "../rows.ts";
 import type { CommandRow } from "./command.ts";
 
@@ -22,6 +23,9 @@ const namespace: Seed = async (world) => {
       RequestsPerSecond: 700,
     },
   });
+
+  // A secondary datacenter waits for the replica of a write for only two seconds.
+  await until("the namespace in dc2", () => world.call(scope, "GET /v1/namespace/NAME"));
   await world.call(scope, "PUT /v1/kv/a?ns=NAME", "1");
 };
 
