@@ -21,7 +21,7 @@ const dockerfile = join(root, "deploy/docker/Dockerfile");
 const essentialPackages = ["coreutils", "dash", "grep", "sed", "tar", "util-linux"];
 /** The programs of the stand-in for the stage `tools`. */
 const tools =
-  `base64 cat chown cp curl date env grep id install ln ls mktemp mv rm sed setpriv sh sha256sum sleep tail tar
+  `base64 cat chown cp curl date env grep head id install ln ls mktemp mv rm sed setpriv sh sha256sum sleep tail tar
   tee tini tr`.split(/\s+/u);
 
 /** Content of the executable during a build, since buildah copies and hashes each file several times. */

@@ -1,6 +1,7 @@
 /** Runs the rules of the UI's writes against rows, in a browser, and compares the whole state. */
 import { describe, expect, test } from "bun:test";
 import type { Locator, Page, Request } from "playwright-core";
+import { until } from "../../../src/runtime/testing/until.ts";
 import { followLink, openPage } from "../../support/browser.ts";
 import { scopes, sharedFederation, type Json, type Scope } from "../federation.ts";
 import { changesBetween, readState } from "../state.ts";
@@ -154,6 +155,7 @@ async function checkDraft(row: UiRow, fieldOf: (page: Page) => Locator): Promise
   });
   const { page } = await open(row, context, own.SecretID);
   const readStorage = (): Promise<string> => page.evaluate("JSON.stringify([sessionStorage, localStorage])");
+  await until("the UI's session", async () => (await readStorage()).includes("proconsul-session"));
   const storage = await readStorage();
 
   await row.prepare(page, context);
