@@ -223,8 +223,8 @@ const choiceNames = /(?:^|[._])(?:web|big|bigsix|bigown|fat|mixed|v6|ports|upper
 
 const unevenNames = /(?:^|[._])(?:mixed|v6)[._]/iu;
 
-/** These nodes have more metadata than a response without EDNS may hold, and Consul chooses at random. */
-const metadataName = /^meta(?:node)?\.node\./iu;
+/** These nodes can have more metadata than a response without EDNS may hold, and Consul chooses at random. */
+const metadataName = /^(?:meta|metanode|srv1)\.node\./iu;
 
 const roles: readonly Role[] = ["leader", "follower", "client"];
 
