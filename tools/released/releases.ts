@@ -95,8 +95,21 @@ const removedNames: Release["failures"] = [
   },
 ];
 
+const changedTiming: Release["failures"] = [
+  {
+    suite: "test/queues/client+new-library",
+    reason:
+      "The test takes an empty queue for the recovery of all slots, but one slot may acknowledge all items.",
+    tests: {
+      "a worker > reports an outage once for all slots, and again after another error or a recovery":
+        '-   "no leader",',
+    },
+    isRace: true,
+  },
+];
+
 export const lastRelease: Release = {
   commit: "70876bf3",
   tests: 1001,
-  failures: [...changedDefaults, ...removedNames],
+  failures: [...changedDefaults, ...removedNames, ...changedTiming],
 };

@@ -24,6 +24,14 @@ test.each([
   expect(suiteProblems(result({ failed, output }), listed)).toEqual(problems);
 });
 
+test("a listed race may pass, but not fail for another reason", () => {
+  const races = listed.map((one) => ({ ...one, isRace: true as const }));
+  const problemsOf = (output: string) =>
+    suiteProblems(result({ failed: output === "" ? 0 : 1, output }), races);
+  expect([problemsOf(""), problemsOf(failure)]).toEqual([[], []]);
+  expect(problemsOf(failure.replace("404", "403"))).toEqual(["kv: failed for another reason: get > status"]);
+});
+
 test("rejects a suite that crashes, skips everything, or never starts the program", () => {
   expect(suiteProblems(result({ failed: 1 }), [])).toEqual(["kv: failed outside of a test"]);
   expect(suiteProblems(result({ passed: 0, skipped: 2 }), [])).toEqual(["kv: ran no test"]);

@@ -9,6 +9,8 @@ export interface ExpectedFailure {
   readonly reason: string;
   /** Maps each test's full name to text in its failure, so that a failure for another reason is not accepted. */
   readonly tests: Readonly<Record<string, string>>;
+  /** The tests depend on timing, and so may also pass. */
+  readonly isRace?: true;
 }
 
 export interface Release {
@@ -43,9 +45,8 @@ export function suiteProblems(
   listed: readonly ExpectedFailure[],
 ): readonly string[] {
   const failures = parseFailures(outcome.output);
-  const expected = new Map(
-    listed.filter((one) => one.suite === suite.name).flatMap(({ tests }) => Object.entries(tests)),
-  );
+  const own = listed.filter((one) => one.suite === suite.name);
+  const expected = new Map(own.flatMap(({ tests }) => Object.entries(tests)));
   const problems = suite.parts
     .filter((part) => !usage.includes(part))
     .map((part) => `did not use the working tree's ${part}`);
@@ -57,7 +58,7 @@ export function suiteProblems(
     if (text === undefined) problems.push(`unexpected failure: ${test}`);
     else if (!details.includes(text)) problems.push(`failed for another reason: ${test}`);
   }
-  for (const test of expected.keys())
+  for (const test of own.flatMap(({ tests, isRace }) => (isRace === true ? [] : Object.keys(tests))))
     if (!failures.has(test)) problems.push(`expected to fail, but did not: ${test}`);
   return problems.map((problem) => `${suite.name}: ${problem}`);
 }
