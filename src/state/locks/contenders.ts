@@ -80,9 +80,9 @@ export function holdersOf(scope: Scope, key: string): Contender[] {
 
 /** Reports whether the queue of a key keeps a plain acquisition out. */
 export function isReserved(scope: Scope, id: ContenderId): boolean {
-  if (activeContenders(scope, id.Key).length === 0) return false;
   const row = getContender(scope, id);
-  return row === undefined || !isHolding(row) || row.Mode !== "exclusive";
+  if (row !== undefined && isHolding(row)) return row.Mode !== "exclusive";
+  return activeContenders(scope, id.Key).length > 0;
 }
 
 export interface ChangedLock {
