@@ -36,10 +36,25 @@ function replicateIntentions(scope: Scope, index: number, ops: readonly TxnOp[])
   return TxnResponse.make({ Index: index });
 }
 
+const shortOpsMax = 8;
+
+/** Tests whether a transaction does more than a plain write: a few checks, and a write of one key. */
+function isLongTxn({ Ops }: TxnOperations): boolean {
+  const ops = Ops ?? [];
+  if (ops.length > shortOpsMax) return true;
+  let writeCount = 0;
+  for (const { KV } of ops) {
+    if (KV === null) return true;
+    const { extent, writes } = kvVerb(KV.Verb);
+    if (extent === "tree") return true;
+    if (writes) writeCount += 1;
+  }
+  return writeCount > 1;
+}
+
 /** The rules that all transactions share. */
 export const txnRules = {
-  // Its savepoint clones the same data anyway.
-  isLong: (): boolean => true,
+  isLong: (_scope: Scope, txn: TxnOperations): boolean => isLongTxn(txn),
   touches: ({ Ops }: TxnOperations): readonly Touch[] =>
     (Ops ?? []).flatMap(({ KV, Namespace }, opIndex) => {
       if (KV === null) return [];

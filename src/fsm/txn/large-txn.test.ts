@@ -41,6 +41,32 @@ test("a follower decodes a large command in turns, and reaches the leader's stat
   expect(joinBytes([...follower.snapshot()])).toEqual(joinBytes([...leader.snapshot()]));
 });
 
+const gets = (count: number): TxnOp[] => Array.from({ length: count }, () => op("get", "a"));
+
+test.each([
+  ["seven reads and a write", false, [...gets(7), op("set", "a")]],
+  ["eight reads and a write", true, [...gets(8), op("set", "a")]],
+  ["two writes", true, [op("set", "a"), op("delete", "b")]],
+  ["the deletion of a tree", true, [op("delete-tree", "a")]],
+  ["the read of a tree", true, [op("get-tree", "a"), op("set", "a")]],
+  ["the deletion of a node", true, [nodeOp("delete")]],
+])("a transaction with %s may pause: %p", (_, expected, Ops) => {
+  expect(txnCommand.isLong?.(new StateStore(), TxnRequest.make({ Ops }))).toBe(expected);
+});
+
+test("a transaction that cannot pause is still rolled back", () => {
+  const fsm = stateMachine(new StateStore());
+  completeCommand(fsm.apply(1, commandOf([op("set", "a", 1)])));
+  const stored = () => (fsm.apply(3, commandOf([op("get", "a")])) as TxnResponse).Results;
+  const before = stored();
+  for (const verb of ["set", "delete"]) {
+    const response = fsm.apply(2, commandOf([op(verb, "a", 2), op("get", "missing")])) as TxnResponse;
+    expect(response.Errors).toMatchObject([{ OpIndex: 1 }]);
+    expect(stored()).toEqual(before);
+  }
+  expect(before).toHaveLength(1);
+});
+
 test("a large command that is cut short changes nothing", () => {
   const store = new StateStore();
   const fsm = stateMachine(store);
