@@ -27,16 +27,19 @@ export function txnKv(
 ): MaybeSliced<readonly TxnResult[] | Refusal> {
   if (Verb === "set") return withoutValue(kvSet(scope, index, DirEnt));
 
-  const key = quoteGoBytes(DirEnt.Key);
+  const key = (): string => quoteGoBytes(DirEnt.Key);
   switch (Verb) {
     case "cas":
-      return orStale(kvSetCas(scope, index, DirEnt), `failed to set key ${key}, ${codes.staleIndex.text}`);
+      return orStale(
+        kvSetCas(scope, index, DirEnt),
+        () => `failed to set key ${key()}, ${codes.staleIndex.text}`,
+      );
     case "lock":
-      return orStale(kvLock(scope, index, DirEnt), lockHeldText(DirEnt.Key));
+      return orStale(kvLock(scope, index, DirEnt), () => lockHeldText(DirEnt.Key));
     case "unlock":
       return orStale(
         kvUnlock(scope, index, DirEnt),
-        `failed to unlock key ${key}, lock isn't held, or is held by another session`,
+        () => `failed to unlock key ${key()}, lock isn't held, or is held by another session`,
       );
 
     case "delete":
@@ -46,7 +49,7 @@ export function txnKv(
       return afterWork(kvDeleteTree(scope, index, DirEnt.Key), () => []);
     case "delete-cas":
       if (kvDeleteCas(scope, index, DirEnt)) return [];
-      return new Refusal(`failed to delete key ${key}, ${codes.staleIndex.text}`);
+      return new Refusal(`failed to delete key ${key()}, ${codes.staleIndex.text}`);
 
     default:
       return txnKvRead(scope, { Verb, DirEnt });
@@ -61,30 +64,30 @@ function txnKvRead(
   if (Verb === "get-tree") return getTree(scope, DirEnt.Key);
 
   const { entry } = kvGet(scope, DirEnt.Key);
-  const key = quoteGoBytes(DirEnt.Key);
+  const key = (): string => quoteGoBytes(DirEnt.Key);
   switch (Verb) {
     case "get":
-      return entry === undefined ? new Refusal(`key ${key} doesn't exist`) : [txnResult({ KV: entry })];
+      return entry === undefined ? new Refusal(`key ${key()} doesn't exist`) : [txnResult({ KV: entry })];
     case "get-or-empty":
       return [txnResult({ KV: entry ?? { ...scope.own(DirEnt), Value: null } })];
 
     case "check-not-exists":
-      return entry === undefined ? [] : new Refusal(`key ${key} exists`);
+      return entry === undefined ? [] : new Refusal(`key ${key()} exists`);
     case "check-session":
       if (entry === undefined) {
-        return new Refusal(`${codes.sessionCheckWithoutKey.text}, key ${key} doesn't exist`);
+        return new Refusal(`${codes.sessionCheckWithoutKey.text}, key ${key()} doesn't exist`);
       }
       if (entry.Session === DirEnt.Session || getContender(scope, DirEnt)?.State === "holding") {
         return withoutValue(entry);
       }
       return new Refusal(
-        `${codes.sessionCheckFailed.text} for key ${key}, current session ${quoteGo(entry.Session)} != ${quoteGo(DirEnt.Session)}`,
+        `${codes.sessionCheckFailed.text} for key ${key()}, current session ${quoteGo(entry.Session)} != ${quoteGo(DirEnt.Session)}`,
       );
     case "check-index":
-      if (entry === undefined) return new Refusal(`failed to check index, key ${key} doesn't exist`);
+      if (entry === undefined) return new Refusal(`failed to check index, key ${key()} doesn't exist`);
       if (entry.ModifyIndex === DirEnt.ModifyIndex) return withoutValue(entry);
       return new Refusal(
-        `failed index check for key ${key}, current modify index ${entry.ModifyIndex} != ${DirEnt.ModifyIndex}`,
+        `failed index check for key ${key()}, current modify index ${entry.ModifyIndex} != ${DirEnt.ModifyIndex}`,
       );
 
     default:
@@ -106,9 +109,9 @@ function* listTree(rows: ReadonlyOrderedMap<DirEntry>, prefix: string): SlicedWo
   return results;
 }
 
-function orStale(entry: DirEntry | Refusal | undefined, text: string): readonly TxnResult[] | Refusal {
+function orStale(entry: DirEntry | Refusal | undefined, text: () => string): readonly TxnResult[] | Refusal {
   if (entry instanceof Refusal) return entry;
-  return entry === undefined ? new Refusal(text) : withoutValue(entry);
+  return entry === undefined ? new Refusal(text()) : withoutValue(entry);
 }
 
 /** Only reads return the value. */
