@@ -332,7 +332,7 @@ export class HttpConnection {
 
     const size = typeof body === "string" ? Buffer.byteLength(body) : body.length;
     const head = `${lines}Content-Length: ${size}\r\n\r\n`;
-    if (isCommon) last.record(response, encodings, [head, body]);
+    if (isCommon) last.record(head, body);
     if (request.repeat !== undefined && keeps) {
       request.storeRepeat(this.#options.repeats, head.length + size, () => new RepeatedResponse(head, body));
     }

@@ -12,21 +12,20 @@ export class LastResponse {
   #last: SmallResponse | undefined;
   #encodings: string | undefined;
   #sent: RepeatedResponse | undefined;
+  #isRepeated = false;
 
-  /** `encodings` is the request's `Accept-Encoding`. */
+  /** Makes the response the last one. `encodings` is the request's `Accept-Encoding`. */
   find(response: SmallResponse, encodings: string | undefined): RepeatedResponse | undefined {
-    return this.#isLast(response, encodings) ? this.#sent : undefined;
-  }
-
-  /** Joins the bytes only when the response comes a second time. */
-  record(
-    response: SmallResponse,
-    encodings: string | undefined,
-    [head, body]: readonly [string, string | Uint8Array],
-  ): void {
-    this.#sent = this.#isLast(response, encodings) ? new RepeatedResponse(head, body) : undefined;
+    this.#isRepeated = this.#isLast(response, encodings);
+    if (this.#isRepeated) return this.#sent;
     this.#last = response;
     this.#encodings = encodings;
+    return (this.#sent = undefined);
+  }
+
+  /** Takes the bytes of the response that `find` has just missed. Joins them only when it comes a second time. */
+  record(head: string, body: string | Uint8Array): void {
+    if (this.#isRepeated) this.#sent = new RepeatedResponse(head, body);
   }
 
   #isLast({ status, headers, body }: SmallResponse, encodings: string | undefined): boolean {
