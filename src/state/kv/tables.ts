@@ -1,5 +1,6 @@
 /** The table of KV entries, and the history log of their changes. */
 import { DirEntry } from "../../wire/kv/structs.ts";
+import { parentOfSequenceKey } from "../../domain/sequence-keys.ts";
 import { Cell } from "../store/cell.ts";
 import { Table } from "../store/table.ts";
 import { KvHistoryLog } from "./history-log.ts";
@@ -39,6 +40,8 @@ export const kvs = new Table<
     withheld: withheldGroupOf,
     stalled: ({ Item }) => (Item === undefined || Item.Stalls === 0 ? undefined : "stalled"),
   },
+  isUnindexed: ({ Key, Session, ExpiresAt, Item }) =>
+    Session === "" && ExpiresAt === 0 && Item === undefined && parentOfSequenceKey(Key) === undefined,
   counted: "byQueue",
   addedGroups: [
     {

@@ -46,6 +46,8 @@ export interface TableSpec<Row, Group extends string, Unique extends string> {
   readonly hasOwners?: true;
   /** Non-unique indexes. A row has any number of values in each, and no value contains a stray NUL. */
   readonly groups?: Readonly<Record<Group, (row: Row) => string | readonly string[] | undefined>>;
+  /** Returns true only for a row that is in no index. A write of such a row skips the index functions. */
+  readonly isUnindexed?: (row: Row) => boolean;
   /** The group whose rows are counted by value, for `count` and `counts`. An amendment must not move a row in it. */
   readonly counted?: NoInfer<Group>;
   /** Unique indexes. A row that takes a value replaces the row that held it. */
@@ -519,15 +521,23 @@ export class Table<Row, Group extends string = never, Unique extends string = ne
     onChange?.(scope, change);
   }
 
+  #ifIndexed(row: Row | undefined): Row | undefined {
+    return row === undefined || this.spec.isUnindexed?.(row) === true ? undefined : row;
+  }
+
   #reindex(scope: Scope, data: TableData<Row>, { key, before, after }: Change<Row>): void {
     const { bytesOf } = this.spec;
     if (bytesOf !== undefined) {
       data.bytes += (after === undefined ? 0 : bytesOf(after)) - (before === undefined ? 0 : bytesOf(before));
     }
 
+    const indexedBefore = this.#ifIndexed(before);
+    const indexedAfter = this.#ifIndexed(after);
+    if (indexedBefore === undefined && indexedAfter === undefined) return;
+
     for (const index of this.#secondaryList) {
-      const former = valuesOf(index, before);
-      const current = valuesOf(index, after);
+      const former = valuesOf(index, indexedBefore);
+      const current = valuesOf(index, indexedAfter);
       if (former.length + current.length === 0) continue;
 
       const entries = data.secondary[index.position] as OrderedMap<Row>;
