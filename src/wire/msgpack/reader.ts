@@ -355,13 +355,13 @@ export class MsgpackReader {
     return at + 1 < bytes.length ? ((bytes[at] as number) << 8) | (bytes[at + 1] as number) : -1;
   }
 
-  /** Consumes `expected` if it comes next. Fast path for field names in their usual order. */
+  /** Consumes `expected` if it comes next. Its first two bytes must match `peekPair`. */
   takeExact(expected: Uint8Array): boolean {
     const bytes = this.#bytes;
     const start = this.#at;
     const end = start + expected.length;
     if (end > bytes.length) return false;
-    for (let i = 0; i < expected.length; i += 1) if (bytes[start + i] !== expected[i]) return false;
+    for (let i = 2; i < expected.length; i += 1) if (bytes[start + i] !== expected[i]) return false;
     this.#at = end;
     return true;
   }

@@ -13,6 +13,7 @@ import type { Codec, JsonObject } from "./codec.ts";
 import { findFactory, type Factory } from "./compiled-factories.ts";
 import { exactKey, exactMember, keepExact } from "./exact-integers.ts";
 import { jsonLiteral, type JsonLiteral, type WriteJson } from "./json-writer.ts";
+import { bool, byteStr, bytes, counter, durationNs, int, str, uint } from "./scalars.ts";
 import { unusedFields } from "./unused-fields.ts";
 
 export type Loose = Record<string, unknown>;
@@ -61,6 +62,38 @@ function wireScope(fields: readonly WireField[]): Loose {
   };
 }
 
+/** Most fields are scalars. Calling the reader's or writer's method saves the indirect call of their codec. */
+const readerMethods = new Map<unknown, keyof MsgpackReader>([
+  [str.decode, "text"],
+  [byteStr.decode, "byteText"],
+  [bool.decode, "bool"],
+  [bytes.decode, "bytes"],
+  [counter.decode, "uint"],
+]);
+const writerMethods = new Map<unknown, keyof MsgpackWriter>([
+  [str.encode, "text"],
+  [byteStr.encode, "byteText"],
+  [bool.encode, "bool"],
+]);
+const integerEncoders: ReadonlySet<unknown> = new Set([int.encode, uint.encode, durationNs.encode]);
+
+function writeField({ encode }: Codec<unknown>, at: number): string {
+  const method = writerMethods.get(encode);
+  if (method !== undefined) return `writer.${method}(v${at})`;
+  const general = `c${at}.encode(writer, v${at})`;
+  return integerEncoders.has(encode)
+    ? `Number.isSafeInteger(v${at}) ? writer.int(v${at}) : ${general}`
+    : general;
+}
+
+function readField({ key, codec }: Member, at: number): string {
+  const target = `value[${literal(key)}]`;
+  const method = readerMethods.get(codec.decode);
+  if (method !== undefined) return `${target} = reader.${method}();`;
+  return `const member = (${target} = c${at}.decode(reader));
+    if (typeof member === "number" && isWide(member)) keepWide(reader, p${at}, value);`;
+}
+
 const wordBytesMax = 16;
 /** A sparse writer omits these. It writes a zero struct, which a peer may declare as a pointer and dereference. */
 export const omissibleZeros: ReadonlySet<unknown> = new Set([null, "", 0, 0n, false]);
@@ -101,9 +134,9 @@ export function compileEncoder(fields: readonly WireField[], zero: Loose): Codec
   });
 
   const writing = fields.map(
-    ({ wireKey }, at) => `if (has${at}) {
+    ({ wireKey, codec }, at) => `if (has${at}) {
       ${wireKey.length > wordBytesMax ? `writer.raw(k${at})` : `writer.words(${wordsOf(wireKey)})`};
-      if (exacts === undefined) c${at}.encode(writer, v${at});
+      if (exacts === undefined) ${writeField(codec, at)};
       else encodeExactly(writer, p${at}, value);
     }`,
   );
@@ -158,12 +191,8 @@ export function compileDecoder(
   );
 
   const inOrder = fields.map(
-    (
-      { key, wireKey },
-      at,
-    ) => `if (next === ${new MsgpackReader(wireKey).peekPair()} && reader.takeExact(k${at})) {
-      const member = (value[${literal(key)}] = c${at}.decode(reader));
-      if (typeof member === "number" && isWide(member)) keepWide(reader, p${at}, value);
+    (field, at) => `if (next === ${new MsgpackReader(field.wireKey).peekPair()} && reader.takeExact(k${at})) {
+      ${readField(field, at)}
       if (--left === 0) break;
       next = reader.peekPair();
     }`,

@@ -1,9 +1,9 @@
 import { expect, test } from "bun:test";
 import { MsgpackReader } from "../msgpack/reader.ts";
 import { MsgpackWriter } from "../msgpack/writer.ts";
-import { encodeMsgpack } from "./codec.ts";
+import { encodeMsgpack, type Codec } from "./codec.ts";
 import { list } from "./collections.ts";
-import { int, str } from "./scalars.ts";
+import { bool, byteStr, bytes, counter, durationNs, int, str, uint } from "./scalars.ts";
 import { interpretedCallsMax } from "./struct-interpreter.ts";
 import { field, struct } from "./struct.ts";
 
@@ -33,10 +33,36 @@ test.each([false, true])("compiling changes neither bytes nor values (sparse: %p
       writer.isSparse = isSparse;
       Row.encode(writer, bits === 0 ? Row.zero : Row.make(Object.fromEntries(chosen)));
       const { addedField } = writer;
-      const bytes = writer.take();
-      const row = Row.decode(new MsgpackReader(bytes));
-      return [addedField, bytes, row, row === Row.zero, row.Inner === Row.zero.Inner];
+      const encoded = writer.take();
+      const row = Row.decode(new MsgpackReader(encoded));
+      return [addedField, encoded, row, row === Row.zero, row.Inner === Row.zero.Inner];
     });
+  }
+});
+
+test("compiled code reads and writes each scalar as its codec does", () => {
+  const numbers = [1, 2 ** 53 - 1, 2 ** 60, 2 ** 70, 1.5];
+  const scalars = [
+    [str, ["a", "ä€"]],
+    [byteStr, ["a", "\xff"]],
+    [bool, [true]],
+    [bytes, [Uint8Array.of(1, 255)]],
+    [counter, [1, 2 ** 53 - 1]],
+    [int, [...numbers, -1, -(2 ** 70)]],
+    [uint, numbers],
+    [durationNs, numbers],
+  ] as [Codec<unknown>, unknown[]][];
+  for (const [codec, values] of scalars) {
+    for (const Value of values) {
+      const Row = struct("Row", { Value: codec });
+      const roundTrip = () => {
+        const encoded = encodeMsgpack(Row, Row.make({ Value }));
+        return [encoded, Row.decode(new MsgpackReader(encoded))];
+      };
+      const interpreted = roundTrip();
+      for (let call = 0; call <= interpretedCallsMax; call += 1) roundTrip();
+      expect(roundTrip()).toEqual(interpreted);
+    }
   }
 });
 
