@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
 import { testSeeds } from "../../../test/support/seed.ts";
+import { foldNamespace } from "../../domain/namespaces.ts";
 import { completeWork } from "../../lib/async/sliced-work.ts";
 import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
 import { seededRng } from "../../lib/rng.ts";
@@ -7,14 +8,17 @@ import { completeCommand, PausedCommand } from "../../ports/consensus.ts";
 import { HistoryLimits } from "../../state/kv/history-limits.ts";
 import { KvHistoryLog } from "../../state/kv/history-log.ts";
 import { noStamp } from "../../state/kv/history.ts";
-import { kvs } from "../../state/kv/tables.ts";
+import { kvHistoryLog, kvs } from "../../state/kv/tables.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { DirEntry } from "../../wire/kv/structs.ts";
 import { Namespace, NamespaceCommand } from "../../wire/namespaces/structs.ts";
+import { TxnKVOp, TxnOp, TxnRequest } from "../../wire/txn/structs.ts";
 import { namespaceCommand } from "../namespaces/namespace-command.ts";
+import { crossNamespaceTxnCommand } from "../namespaces/txn-command.ts";
 import { encodeCommand } from "../propose.ts";
 import { stateMachine } from "../state-machine.ts";
 import { randomHistoryCommand } from "../testing/history-commands.ts";
+import { txnCommand } from "../txn/commands.ts";
 
 const digestOf = (store: StateStore): string =>
   `${store.changes.erasures} ${Bun.hash(Buffer.concat([...stateMachine(StateStore.copyOf(store)).snapshot()]))}`;
@@ -66,6 +70,32 @@ test("a compaction at the end of a command leaves what compacting at each change
     log.transientBytes,
   ];
   expect(stateOf(deferred)).toEqual(stateOf(atOnce));
+});
+
+test.each(["default", "team"])("a short transaction pauses while it compacts the history of %s", (name) => {
+  const store = new StateStore();
+  const fsm = stateMachine(store).pauseEvery(100);
+  const team = NamespaceCommand.make({ Op: "upsert", Namespace: Namespace.make({ Name: "team" }) });
+  completeCommand(fsm.apply(1, encodeCommand(namespaceCommand, team)));
+
+  const commandAt = (index: number): Uint8Array => {
+    const DirEnt = DirEntry.make({ Key: utf8ByteString("k"), Value: Buffer.from(String(index)) });
+    const op = (Verb: string) => TxnOp.make({ KV: TxnKVOp.make({ Verb, DirEnt }) });
+    const txn = TxnRequest.make({ Ops: [op("get-or-empty"), op("set")], Stamp: { ...noStamp, Time: index } });
+    if (name === "default") return encodeCommand(txnCommand, txn);
+    const Ops = [op("get-or-empty"), { ...op("set"), Namespace: name }];
+    return encodeCommand(crossNamespaceTxnCommand, { ...txn, Ops, ReceiptNamespace: name });
+  };
+
+  const historyLength = () => kvHistoryLog.read(store.in(foldNamespace(name))).length;
+  let compacting: unknown;
+  for (let index = 2; compacting === undefined && index < 100_000; index += 1) {
+    const before = historyLength();
+    const outcome = fsm.apply(index, commandAt(index));
+    completeCommand(outcome);
+    if (before >= 512 && historyLength() < before) compacting = outcome;
+  }
+  expect(compacting).toBeInstanceOf(PausedCommand);
 });
 
 test("a namespace keeps its keys for readers until its removal commits", () => {

@@ -27,6 +27,8 @@ export const crossNamespaceTxnCommand = keyCommand<Body, TxnResponse | Namespace
   },
   isSparse: true,
   ...txnRules,
+  // The estimate of a compaction reads only the default namespace's history.
+  isLong: () => true,
   feature: (txn) => (restoresItems(txn) ? features.queueRestores : features.crossNamespaceTxns),
   enter: (root, { Ops, ReceiptNamespace }, write) => {
     const named = (Ops ?? []).map(({ Namespace = "" }) => foldNamespace(Namespace));
