@@ -8,7 +8,7 @@ import (
 
 // cpuMicros returns the CPU time of this process, and then of each process in MEASURED_PIDS, in steps of 10 ms.
 func cpuMicros() (times []float64) {
-	for _, pid := range strings.Fields("self " + os.Getenv("MEASURED_PIDS")) {
+	for pid := range strings.FieldsSeq("self " + os.Getenv("MEASURED_PIDS")) {
 		stat, err := os.ReadFile("/proc/" + pid + "/stat")
 		check(err)
 		_, afterName, _ := strings.Cut(string(stat), ") ")

@@ -16,7 +16,7 @@ func watchers(client *api.Client) {
 	_, err := client.Status().Leader()
 	must(err)
 	seen := make(chan string)
-	for at := 0; at < watcherCount; at++ {
+	for range watcherCount {
 		go func() {
 			for options := (&api.QueryOptions{}); ; {
 				pair, meta, err := kv.Get("watched", options)
@@ -31,13 +31,13 @@ func watchers(client *api.Client) {
 		}()
 	}
 	await := func(wanted string) {
-		for at := 0; at < watcherCount; at++ {
+		for range watcherCount {
 			value := <-seen
 			check(value == wanted, "a watcher saw %q instead of %q", value, wanted)
 		}
 	}
 	await("started")
-	for round := 0; round < 3; round++ {
+	for round := range 3 {
 		for _, key := range []string{"other", "watched"} {
 			_, err := kv.Put(&api.KVPair{Key: key, Value: []byte(strconv.Itoa(round))}, nil)
 			must(err)

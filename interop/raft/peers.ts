@@ -18,7 +18,7 @@ import { systemClock } from "../../src/runtime/clock.ts";
 
 /** Library versions under test: the latest, and the one in Consul 1.16. */
 export const libraries = [
-  { version: "1.7.3", modules: "go.mod" },
+  { version: "1.8.0", modules: "go.mod" },
   { version: "1.5.0", modules: "consul116.mod" },
 ] as const;
 
