@@ -12,7 +12,7 @@ import { buildApp } from "./app.ts";
 import type { Platform } from "../packages/platforms.ts";
 import { executableOptions } from "./compiler-options.mjs";
 import { nativeOptions, shippedHardening } from "./native/options.ts";
-import { lateHttp2Plugin } from "./node/late-http2.ts";
+import { lateModulesPlugin } from "./node/late-modules.ts";
 import { polyfillScript } from "./node/polyfills.ts";
 import { readerPlugin } from "./reader-plugin.ts";
 import { threadPlugin } from "./thread-plugin.ts";
@@ -40,7 +40,12 @@ export async function buildBundle(options: BuildOptions): Promise<string> {
     format: "esm",
     banner: `#!/usr/bin/env node\n${polyfills}`,
     define: definitions(options),
-    plugins: [lateHttp2Plugin, readerPlugin, await threadPlugin(polyfills), options.ui ?? (await uiPlugin())],
+    plugins: [
+      lateModulesPlugin,
+      readerPlugin,
+      await threadPlugin(polyfills),
+      options.ui ?? (await uiPlugin()),
+    ],
   });
   const output = result.outputs.find((file) => file.kind === "entry-point");
   if (output === undefined) throw new Error("the bundler wrote no entry point");
