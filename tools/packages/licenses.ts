@@ -9,6 +9,7 @@ interface LockedPackage {
   readonly version: string;
   readonly license?: string;
   readonly dependencies?: Readonly<Record<string, string>>;
+  readonly peerDependencies?: Readonly<Record<string, string>>;
 }
 
 /** Further license files, relative to the root, of native code inside a package. */
@@ -34,7 +35,10 @@ export function thirdPartyLicenses(root: string): string {
   );
   // Iteration also visits the entries added here.
   for (const path of paths) {
-    for (const name of Object.keys(packages[path]?.dependencies ?? {})) {
+    const { dependencies = {}, peerDependencies = {} } = packages[path] ?? {};
+    // An optional peer may be missing.
+    const peers = Object.keys(peerDependencies).filter((name) => `node_modules/${name}` in packages);
+    for (const name of [...Object.keys(dependencies), ...peers]) {
       const nested = `${path}/node_modules/${name}`;
       paths.add(nested in packages ? nested : `node_modules/${name}`);
     }
