@@ -1,4 +1,4 @@
 module proconsul.test/odd-servers
 
-// Selects the GODEBUG defaults of Consul 1.16, such as RSA key exchange and 3DES.
+// Selects the GODEBUG defaults of Consul 1.16, such as handshakes signed with SHA-1.
 go 1.20

@@ -60,7 +60,12 @@ func (r request) send(port int, roots *x509.CertPool) error {
 	client := http.Client{Timeout: 20 * time.Second, Transport: &http.Transport{
 		ForceAttemptHTTP2: true,
 		DisableKeepAlives: true,
-		TLSClientConfig:   &tls.Config{RootCAs: roots, ServerName: r.ServerName, InsecureSkipVerify: r.SkipVerify},
+		TLSClientConfig: &tls.Config{
+			RootCAs:            roots,
+			ServerName:         r.ServerName,
+			InsecureSkipVerify: r.SkipVerify,
+			CipherSuites:       consulCipherSuites(),
+		},
 	}}
 	outgoing, err := http.NewRequest(r.Method, fmt.Sprintf("%s:%d/", r.Origin, port), strings.NewReader(""))
 	must(err)
@@ -75,6 +80,16 @@ func (r request) send(port int, roots *x509.CertPool) error {
 		return fmt.Errorf("status %d", response.StatusCode)
 	}
 	return nil
+}
+
+// Returns the default suites of Go 1.20, which built Consul 1.16. They include RSA key exchange and 3DES.
+func consulCipherSuites() (ids []uint16) {
+	for _, suite := range append(tls.CipherSuites(), tls.InsecureCipherSuites()...) {
+		if !strings.Contains(suite.Name, "_RC4_") && !strings.HasSuffix(suite.Name, "_CBC_SHA256") {
+			ids = append(ids, suite.ID)
+		}
+	}
+	return ids
 }
 
 func must(err error) {
