@@ -193,7 +193,11 @@ const checks = {
       globalThis.gc();
     }
     // Node records the signals of `AbortSignal.any` in a set.
-    assert.ok(Reflect.ownKeys(caller.signal).every((key) => !String(key).includes("Dependant")));
+    const recordsOf = (signal) =>
+      signal[Reflect.ownKeys(signal).find((key) => String(key).includes("Dependant"))];
+    const joined = new AbortController().signal;
+    AbortSignal.any([joined]);
+    assert.deepEqual([recordsOf(joined).size, recordsOf(caller.signal)], [1, undefined]);
     caller.abort();
     await assert.rejects(reading);
   },
