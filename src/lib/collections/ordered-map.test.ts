@@ -67,3 +67,27 @@ test("deleting ranges of a deep tree leaves the other keys, their count and all 
     { numRuns: 30 },
   );
 });
+
+test("a read sees each kind of write, in the map and not in its clone", () => {
+  const keys = ["a", "b", "c"];
+  const name = fc.constantFrom(...keys);
+  const step = fc.tuple(fc.constantFrom("set", "delete", "deleteRange", "load"), name, name);
+  fc.assert(
+    fc.property(fc.array(step, { maxLength: 12 }), (steps) => {
+      const map = new OrderedMap<number>();
+      const expectStored = (one: OrderedMap<number>) => {
+        const stored = new Map(one.entries());
+        expect(keys.map((key) => one.get(key))).toEqual(keys.map((key) => stored.get(key)));
+      };
+      for (const [at, [kind, first, last]] of steps.entries()) {
+        const clone = map.clone();
+        if (kind === "set") map.set(first, at);
+        else if (kind === "delete") map.delete(first);
+        else if (kind === "deleteRange") map.deleteRange(first, last);
+        else completeWork(map.load([first], [at]));
+        expectStored(map);
+        expectStored(clone);
+      }
+    }),
+  );
+});

@@ -19,6 +19,9 @@ export class OrderedMap<V> {
   #tree: SortedTree<string, V>;
   /** True if a clone may have the same tree. */
   #isShared = false;
+  /** The last write, which saves a search for those who read it back. A deletion has no value. */
+  #writtenKey: string | undefined;
+  #writtenValue: V | undefined;
 
   constructor(tree: SortedTree<string, V> = new SortedTree<string, V>(undefined, byUnits)) {
     this.#tree = tree;
@@ -29,7 +32,7 @@ export class OrderedMap<V> {
   }
 
   get(key: string): V | undefined {
-    return this.#tree.get(key);
+    return key === this.#writtenKey ? this.#writtenValue : this.#tree.get(key);
   }
 
   has(key: string): boolean {
@@ -38,6 +41,7 @@ export class OrderedMap<V> {
 
   set(key: string, value: V): void {
     this.#ownTree().set(key, value);
+    this.#noteWrite(key, value);
   }
 
   /**
@@ -49,17 +53,21 @@ export class OrderedMap<V> {
     const tree = new SortedTree<string, V>(undefined, byUnits);
     yield* bulkLoad(tree, keys, values);
     this.#tree = tree;
+    this.#noteWrite(undefined, undefined);
     return true;
   }
 
   /** Returns true if the key existed. */
   delete(key: string): boolean {
+    this.#noteWrite(key, undefined);
     return this.#ownTree().delete(key);
   }
 
   /** Deletes the keys from `first` through `last` in one descent, and returns their number. */
   deleteRange(first: string, last: string): number {
-    return this.#ownTree().deleteRange(first, last, true);
+    const count = this.#ownTree().deleteRange(first, last, true);
+    if (count > 0) this.#noteWrite(first, undefined);
+    return count;
   }
 
   /** Entries whose key starts with `prefix`, in order. Do not change the map while iterating. */
@@ -162,6 +170,11 @@ export class OrderedMap<V> {
     copy.#isShared = true;
     this.#isShared = true;
     return copy;
+  }
+
+  #noteWrite(key: string | undefined, value: V | undefined): void {
+    this.#writtenKey = key;
+    this.#writtenValue = value;
   }
 
   /** Clones the tree at the first write, because a snapshot clones every table, and few are written meanwhile. */
