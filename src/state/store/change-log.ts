@@ -77,10 +77,12 @@ export const defaultChangeLogLimits: ChangeLogLimits = { changesMax: 16_384, byt
 /** The array is compacted when this many commits have been evicted. */
 const evictedMax = 1024;
 const slotBytes = 8;
+const noTopics: ReadonlySet<string> = new Set();
 
 /** The topics and rows that the current command has changed. A row's first `before` and last `after` count. */
 export class PendingChanges {
-  readonly topics = new Set<string>();
+  /** A plain write of a key fires no topic, and needs no set. */
+  #topics: Set<string> | undefined;
   /** Names of the last indexes that have moved. */
   readonly indexes: string[] = [];
   readonly keys = new KeyChanges<RowChange>();
@@ -102,6 +104,14 @@ export class PendingChanges {
   /** Upper bound of the length of `list`. */
   get rowCount(): number {
     return this.keys.size + (this.#rows?.size ?? 0);
+  }
+
+  get topics(): ReadonlySet<string> {
+    return this.#topics ?? noTopics;
+  }
+
+  addTopic(topic: string): void {
+    (this.#topics ??= new Set()).add(topic);
   }
 
   add(change: RowChange, scopeId = ""): void {

@@ -361,7 +361,7 @@ export class Scope implements ScopeName {
 
   /** Fires a topic at the commit. */
   fire(topic: WatchTopic): void {
-    this.#storage.pending?.topics.add(this.#qualify(topic));
+    this.#storage.pending?.addTopic(this.#qualify(topic));
   }
 
   /** Like `fire`, with a costly test that spares readers a wake-up. Without a reader, it skips the test. */

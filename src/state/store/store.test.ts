@@ -137,3 +137,20 @@ test("the readers of a table that is watched as a whole wake at a write of their
   store.commit();
   expect(new Set(woken)).toEqual(new Set([0, 1]));
 });
+
+test("the search for a group's first match tests each of its rows once", () => {
+  const store = new StateStore();
+  for (const [name, tag] of [
+    ["a", "x"],
+    ["ab", "x"],
+    ["b", "x"],
+    ["c", "xy"],
+  ] as const) {
+    pets.put(store, 1, { owner: "o", name, tags: [tag] });
+  }
+  const tested: string[] = [];
+  expect(pets.first(store, ["byTag", "x"], ({ name }) => tested.push(name) < 0)).toBeUndefined();
+  expect(tested).toEqual(["a", "ab", "b"]);
+  const find = (wanted: string) => pets.first(store, ["byTag", "x"], ({ name }) => name === wanted)?.name;
+  expect(["a", "ab", "b", "c"].map(find)).toEqual(["a", "ab", "b", undefined]);
+});

@@ -314,12 +314,17 @@ export class Table<Row, Group extends string = never, Unique extends string = ne
   ): Row | undefined {
     const entries = this.#entries(scope, group, value);
     const prefix = value + keySeparator;
-    if (matches === undefined) {
-      const entry = entries.firstEntryFrom(prefix);
-      return entry?.[0].startsWith(prefix) === true ? entry[1] : undefined;
-    }
+    // The first row usually matches, and takes half the searches of a scan.
+    const entry = entries.firstEntryFrom(prefix);
+    if (entry?.[0].startsWith(prefix) !== true) return undefined;
+    if (matches === undefined || matches(entry[1])) return entry[1];
+
     let found: Row | undefined;
-    entries.scanPrefix(prefix, prefix, (row) => (found = matches(row) ? row : undefined) === undefined);
+    entries.scanPrefix(
+      prefix,
+      `${entry[0]}\0`,
+      (row) => (found = matches(row) ? row : undefined) === undefined,
+    );
     return found;
   }
 
@@ -342,7 +347,7 @@ export class Table<Row, Group extends string = never, Unique extends string = ne
   replace(scope: Scope, change: Change<Row> & { readonly after: Row }): void {
     const owner = scope.owning(this.spec.level);
     const data = owner.writeSlot(this.#slot);
-    if (this.spec.unique !== undefined) this.#displace(owner, change.index, change.after);
+    if (this.spec.unique !== undefined) this.#displace(owner, change);
     const size = data.rows.size;
     data.rows.set(change.key, change.after);
     assert(data.rows.size > size === (change.before === undefined), "a write names the row that it replaces");
@@ -484,10 +489,10 @@ export class Table<Row, Group extends string = never, Unique extends string = ne
   }
 
   /** Deletes the other rows that hold one of the row's unique values. */
-  #displace(scope: Scope, index: number, row: Row): void {
+  #displace(scope: Scope, { index, before, after: row }: Change<Row> & { readonly after: Row }): void {
     for (const secondary of this.#secondaryList) {
       const value = secondary.isUnique ? valuesOf(secondary, row)[0] : undefined;
-      if (value === undefined) continue;
+      if (value === undefined || value === valuesOf(secondary, before)[0]) continue;
       const holder = scope.readSlot(this.#slot).secondary[secondary.position]?.get(value);
       if (holder !== undefined && this.spec.key(holder) !== this.spec.key(row)) {
         this.delete(scope, index, this.spec.key(holder));
