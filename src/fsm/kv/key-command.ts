@@ -100,10 +100,11 @@ export function keyCommand<Body extends LeaderFields & Partial<Pick<TxnRequest, 
         const outcome = recordingKeys(store, { index, stamp: body.Stamp, keysOf }, () =>
           apply(store, index, body),
         );
-        const { Idempotency = null, Ops = null } = body;
+        const { Idempotency = null } = body;
         if (Idempotency === null) return outcome;
         return afterWork(outcome, (result: Result) => {
           const response = keys.receipt?.responseOf(result);
+          const { Ops = null } = body;
           if (response !== undefined) recordReceipt(keysOf[0] ?? store, { Idempotency, Ops }, response);
           return result;
         });

@@ -97,6 +97,15 @@ export function kvAssign(scope: Scope, index: number, given: DirEntry): DirEntry
   return write(scope, index, { given, existing, session: given.Session, lockIndex: given.LockIndex });
 }
 
+/** Locks an entry that the caller has just looked up, and that is free. */
+export function kvLockEntry(
+  scope: Scope,
+  index: number,
+  { existing, session }: { readonly existing: DirEntry; readonly session: string },
+): DirEntry {
+  return write(scope, index, { given: existing, existing, session, lockIndex: existing.LockIndex + 1 });
+}
+
 export function refuseUnknownSession(scope: Scope, session: string): Refusal | undefined {
   if (session === "") return new Refusal("missing session");
   return sessions.has(scope, session.toLowerCase())

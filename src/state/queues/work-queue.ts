@@ -5,7 +5,7 @@
 import * as codes from "../../domain/errors/codes.ts";
 import { applyAgain, type CoordinationReply, type CoordinationRequest } from "../../wire/locks/structs.ts";
 import type { DirEntry } from "../../wire/kv/structs.ts";
-import { kvAssign, kvDeleteEntry, kvMaxIndex, kvUnlock } from "../kv/kv.ts";
+import { kvDeleteEntry, kvLockEntry, kvMaxIndex, kvUnlock } from "../kv/kv.ts";
 import { isSequenceKey } from "../../domain/sequence-keys.ts";
 import { kvs } from "../kv/tables.ts";
 import { sessions } from "../sessions/table.ts";
@@ -65,9 +65,7 @@ export function claimItem(scope: Scope, index: number, id: ContenderId): Coordin
   if (found === undefined) return progress("waiting", index);
   assert(found.Session !== "" || stateOf(found) === "ready", "a claim locks only a ready item (WQ3)");
   const Item =
-    found.Session === ""
-      ? kvAssign(scope, index, { ...found, Session, LockIndex: found.LockIndex + 1 })
-      : found;
+    found.Session === "" ? kvLockEntry(scope, index, { existing: found, session: Session }) : found;
   assert(
     Item === found || kvs.get(scope, Item.Key)?.Session === Session,
     "a delivered item is locked by its consumer (WQ10)",

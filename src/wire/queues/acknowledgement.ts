@@ -20,7 +20,7 @@ export function claimsOf({
   Session,
   Also,
 }: Pick<AdvanceRequest, keyof Claim | "Also">): readonly Claim[] {
-  return [{ Key, Session }, ...(Also ?? [])];
+  return Also === null ? [{ Key, Session }] : [{ Key, Session }, ...Also];
 }
 
 /** Parses `NUMBER.SESSION`, a value of `?also`, as a claim in the queue of the item `key`. */
