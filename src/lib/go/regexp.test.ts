@@ -186,3 +186,8 @@ describe("costs", () => {
     expect(matchCostOf("[(]\\(")).toBe(2);
   });
 });
+
+// The state machine compiles a query template's pattern, so all releases must refuse the same ones.
+test.each(["[[:]", "[^[:]+"])("%s is refused, as in every release of this data format", (source) => {
+  expect(GoRegexp.compile(source)).toHaveProperty("problem");
+});
