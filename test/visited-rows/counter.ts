@@ -1,4 +1,5 @@
 /** Counts visited rows by wrapping the collections beneath the tables, so the product has no counter. */
+import { OrderedMap } from "../../src/lib/collections/ordered-map.ts";
 import { PeakMap } from "../../src/lib/collections/peak-map.ts";
 import { SortedTree } from "../../src/lib/collections/sorted-tree.ts";
 import { HistoryLog } from "../../src/state/store/history-log.ts";
@@ -44,7 +45,8 @@ export class VisitCounter implements Disposable {
       if (before === undefined) this.written[name] = (this.written[name] ?? 0) + 1;
       return call(...args);
     });
-    this.#observe(SortedTree, "get", (row) => this.#visit(row));
+    // The map answers a read of its last write without its tree.
+    this.#observe(OrderedMap, "get", (row) => this.#visit(row));
     for (const name of ["getPairOrNextHigher", "nextLowerPair"])
       this.#observe(SortedTree, name, (pair) => this.#visit((pair as unknown[] | undefined)?.[1]));
     this.#wrap(SortedTree, "forRange", (call, [low, high, isInclusive, visit]) =>
