@@ -45,6 +45,11 @@ async function run(agent: ClusterAgent, line: string): Promise<string> {
 async function writeAndRemove(agent: ClusterAgent, prefix: string, ns = "default"): Promise<string> {
   const put = (name: string, query = "", value = marker) =>
     send(agent, `PUT kv/${prefix}${name}?ns=${ns}&${query}`, value);
+  const { Config } = await agent.json<{ Config: { NodeName: string } }>("/v1/agent/self");
+  await until(
+    "the node's registration",
+    async () => (await agent.json(`/v1/catalog/node/${Config.NodeName}`)) !== null,
+  );
   const session = { Behavior: "delete", NodeChecks: [], LockDelay: "0s" };
   const { ID } = JSON.parse(await send(agent, `PUT session/create?ns=${ns}`, session));
   for (const name of ["replaced", "deleted", "tree/a", "txn", "locked"]) await put(name);
