@@ -15,6 +15,13 @@ test.each([
   ["/v1/kv/token=a?mytoken=b", "/v1/kv/token=a?mytoken=<hidden>"],
   ["/v1/kv/a?X-Consul-Token=secret-1&ns=b&cas=7", "/v1/kv/a?X-Consul-Token=<hidden>&ns=b&cas=7"],
   ["/v1/kv/a?dc=b;access_token=secret-1&node-meta=a=b", "/v1/kv/a?dc=b;access_token=<hidden>&node-meta=a=b"],
+  ["/v1/kv/a?3f2b7a1c-0000-4000-8000-000000000001", "/v1/kv/a?3f2b7a1c<hidden>"],
+  ["/v1/kv/a?raw&3f2b7a1c-0000-4000-8000-000000000001=", "/v1/kv/a?raw&3f2b7a1c<hidden>=<hidden>"],
+  ["/v1/kv/a?dc=b;token%3D3f2b7a1c-0000-4000-8000-000000000001", "/v1/kv/a?dc=b;token%3D3f2b7a1c<hidden>"],
+  [
+    "/v1/kv/a?acquire=3f2b7a1c-0000-4000-8000-000000000001",
+    "/v1/kv/a?acquire=3f2b7a1c-0000-4000-8000-000000000001",
+  ],
   ["/v1/acl/clone/secret-1?token=secret-2", "/v1/acl/clone/<hidden>?token=<hidden>"],
   ["/v1/queue/release/q/1?reason=secret-1&delay=1s", "/v1/queue/release/q/1?reason=<hidden>&delay=1s"],
   ["/v1/agent/maintenance?reason=disk", "/v1/agent/maintenance?reason=disk"],

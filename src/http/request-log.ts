@@ -34,6 +34,8 @@ const shownParams = once((): ReadonlySet<string> => {
 });
 /** A name, also after a mistyped separator. */
 const paramName = /(?:^|[?;])([^=?;]+)=/gu;
+/** A name with or without a value. A token ends up there if its `=` is missing or encoded. */
+const anyParamName = /(?:^|[&?;])[^=&?;]+/gu;
 /** The errors of a filter that quote a literal, up to the end of the message. Consul's servers have the same. */
 const filterLiteral = /(?<=Failed to (?:coerce value|compile regular expression) )".*/su;
 /** Shorter secrets are not redacted: they would match parts of ordinary words. */
@@ -82,10 +84,14 @@ function shortened(accessor: string): string {
   return accessor.length > accessorLengthMax ? accessor.slice(0, accessorLengthMax) + hidden : accessor;
 }
 
+function withShortIds(text: string): string {
+  return text.replace(uuid, shortened);
+}
+
 export function redactedQuery({ path, search }: Pick<HttpRequest, "path" | "search">): string {
-  const shown = redactedParams(withoutValues(search));
+  const shown = redactedParams(withoutValues(search)).replace(anyParamName, withShortIds);
   // A caller may have given a token's secret as the ID of a policy or role.
-  if (path.startsWith("/v1/acl/")) return shown.replace(uuid, shortened);
+  if (path.startsWith("/v1/acl/")) return withShortIds(shown);
   return queuePath.test(path) ? shown.replace(reasonParam, `$1${hidden}`) : shown;
 }
 
