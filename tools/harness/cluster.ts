@@ -3,6 +3,9 @@ import { spawn, type ChildProcess } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { retry } from "../../src/lib/async/retry.ts";
+import { errnoOf } from "../../src/lib/errors.ts";
+import { systemClock } from "../../src/runtime/clock.ts";
 import { program as ours } from "./program.ts";
 import type { TestNetwork } from "./test-network.ts";
 import { LaunchedAgent } from "./launch.ts";
@@ -29,7 +32,7 @@ export interface ClusterAgent {
   end(signal: NodeJS.Signals): Promise<number | null>;
   /** Sends a signal without waiting. */
   signal(signal: NodeJS.Signals): void;
-  /** Sends an HTTP request; `path` begins with `/v1/`. Rejects after `timeoutMs`. */
+  /** Sends an HTTP request; `path` begins with `/v1/`. Waits for a starting agent's port. Rejects after `timeoutMs`. */
   send(path: string, options?: RequestInit & { readonly timeoutMs?: number }): Promise<HttpResult>;
   /** The body of a GET as JSON; throws with the text if the status is not 200. */
   json<T>(path: string): Promise<T>;
@@ -82,10 +85,7 @@ export class Cluster implements AsyncDisposable {
     for (const earlier of this.#agents) if (!earlier.isRunning) this.#agents.delete(earlier);
     this.#agents.add(agent);
     const url = `http://${address}:8500`;
-    const send: ClusterAgent["send"] = async (path, { timeoutMs = 15_000, ...init } = {}) => {
-      const response = await fetch(`${url}${path}`, { ...init, signal: AbortSignal.timeout(timeoutMs) });
-      return { status: response.status, text: await response.text(), headers: response.headers };
-    };
+    const send = createSender(agent, url);
     return {
       name,
       host,
@@ -112,6 +112,24 @@ export class Cluster implements AsyncDisposable {
     this.network[Symbol.dispose]();
     rmSync(this.folder, { recursive: true, force: true });
   }
+}
+
+/**
+ * Retries refused connections until the agent first responds, or exits. It opens its HTTP port after its RPC and gossip
+ * ports, so another agent can report it before then.
+ */
+function createSender(agent: LaunchedAgent, url: string): ClusterAgent["send"] {
+  let hasResponded = false;
+  const isRetryable = (error: unknown): boolean =>
+    !hasResponded && agent.isRunning && errnoOf(error) === "ECONNREFUSED";
+
+  return async (path, { timeoutMs = 15_000, ...init } = {}) => {
+    const signal = AbortSignal.timeout(timeoutMs);
+    const policy = { clock: systemClock, signal, isRetryable, retryMs: () => 50 };
+    const response = await retry(policy, () => fetch(`${url}${path}`, { ...init, signal }));
+    hasResponded = true;
+    return { status: response.status, text: await response.text(), headers: response.headers };
+  };
 }
 
 /** Runs a command to completion. */
