@@ -17,10 +17,13 @@ export const readers: readonly string[] = Object.entries({
   Reply: "header",
 }).flatMap(([type, names]) => names.split(" ").map((name) => `${type}.${name}`));
 
+/** These modules declare only errors and data. The second is generated, so a checkout may lack it. */
+const withoutCalls: readonly string[] = ["./errors.ts", "./routes.schema.ts"];
+
 /** Returns `TYPE.METHOD` for the classes and interfaces of each module that the library exports from. */
 export function publicMethods(): ReadonlySet<string> {
   const declarations = exportsOf("client.ts")
-    .filter(({ source }) => source.value !== "./errors.ts")
+    .filter(({ source }) => !withoutCalls.includes(source.value))
     .flatMap(({ source }) => exportsOf(source.value))
     .map(({ declaration }) => declaration)
     .filter((node) => ["ClassDeclaration", "TSInterfaceDeclaration"].includes(node?.type));
