@@ -49,6 +49,8 @@ export class SystemRoot implements Disposable {
     execFileSync("chmod", ["755", this.folder]);
     execFileSync("chmod", ["1777", join(this.folder, "tmp")]);
     for (const [path, text] of Object.entries(accounts)) writeFileSync(join(this.folder, path), text);
+    // The loader needs its cache to find a library outside the default directories.
+    this.#copy("/etc/ld.so.cache");
     for (const program of programs)
       this.addProgram(execFileSync("which", [program], { encoding: "utf8" }).trim());
     for (const [name, minor] of [
