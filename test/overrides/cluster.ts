@@ -89,10 +89,15 @@ export class ConsulAgent {
     this.#deps = deps;
   }
 
-  /** Ends a running agent with `signal`, starts it, and waits for its first full sync. SIGINT makes it leave. */
-  async restart(signal: NodeJS.Signals = "SIGKILL"): Promise<void> {
+  /** Uses the API, because Consul 1.7 can lose its first signal to the handler of its startup. */
+  async leave(): Promise<void> {
+    await new ApiCaller({ httpUrl: this.#deps.host.url }, root).json("PUT agent/leave");
+  }
+
+  /** Kills a running agent, starts it, and waits for its first full sync. */
+  async restart(): Promise<void> {
     const { host, server } = this.#deps;
-    await this.#process?.end(signal);
+    await this.#process?.end("SIGKILL");
     const token = await this.#newToken();
     const argv = [this.#deps.program, "agent", "-node=consul"];
     const config = {

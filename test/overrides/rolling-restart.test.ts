@@ -140,7 +140,8 @@ async function holdAgainstConsul(): Promise<void> {
   expect((await fetch(url, { method: "PUT", headers, body })).status).toBe(200);
   expect(await stateOf(onConsul)).toBe("weight 7, drain");
 
-  await consul.restart("SIGINT");
+  await consul.leave();
+  await consul.restart();
   await untilState(onConsul, "weight 7, drain");
   await expectQuietSync();
   await endBoth();
