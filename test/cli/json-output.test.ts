@@ -80,7 +80,7 @@ const readers: Readonly<Record<string, readonly string[]>> = {
   "operator autopilot state": [""],
   "operator diagnose": [""],
   "operator external-checks": [""],
-  "operator rollback check": ["-to=1.0.0-rc.4"],
+  "operator rollback check": ["-to=1.0.0-rc.5"],
   "operator verify": [],
   "operator feature get": ["consul-ai"],
   "operator feature list": [""],

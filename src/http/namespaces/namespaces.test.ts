@@ -114,7 +114,7 @@ describe("definitions", () => {
       Possible: false,
       Obstacles: [{ Fact: 'namespace "a" exists' }],
     });
-    expect(await world.json("GET operator/rollback?to=1.0.0-rc.4")).toMatchObject({
+    expect(await world.json("GET operator/rollback?to=1.0.0-rc.5")).toMatchObject({
       Possible: true,
       Obstacles: [],
       Total: 0,

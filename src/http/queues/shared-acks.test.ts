@@ -140,7 +140,7 @@ test("beside a server below level 16, only the first item is handled", async () 
 test("a rollback check suspends shared entries, for any leader and despite a clock that is behind", async () => {
   const opened = await open();
   const { store, clock } = opened.world;
-  await opened.json("GET operator/rollback?to=1.0.0-rc.4");
+  await opened.json("GET operator/rollback?to=consul");
   await opened.json("GET operator/rollback?to=1.0.0-rc.5");
 
   const outcome = await opened.json(opened.shared);

@@ -3,9 +3,8 @@ export function releaseOf(version: string): string {
   const [, minor, candidate] = /^v?(\d+\.\d+)(?:\.\d+)?(-rc\.\d+)?(?:[-+][\w.+-]+)?$/u.exec(version) ?? [];
   // `version` prints Consul's version, too.
   if (minor === "1.16") return "consul";
-  if (minor !== "1.0") return minor ?? version;
+  if (minor !== "1.0" || version === minor) return minor ?? version;
 
-  // The feature level rose within 1.0. The last release's CLI sends its own version in the short form.
-  if (version === "1.0") return "1.0.0-rc.4";
-  return /^-rc\.[1-4]$/u.test(candidate ?? "") ? `1.0.0${candidate}` : "1.0.0-rc.5";
+  // The feature level rose within 1.0.
+  return /^-rc\.[1-5]$/u.test(candidate ?? "") ? `1.0.0${candidate}` : "1.0.0-rc.6";
 }

@@ -39,11 +39,11 @@ test.each<[string, Parameters<typeof open>[0], string]>([
   expect((Findings ?? []).map(({ Kind }) => Kind).join()).toBe(kinds);
 });
 
-test("a warning counts the live members below level 15, and names those that the caller may read", async () => {
+test("a warning counts the live members below the last release, and names those that the caller may read", async () => {
   const member = (name: string, tags: object, status = "alive") => ({ name, tags, status });
   const members = [
     member("consul", {}),
-    member("last", { ft_proconsul: "15" }),
+    member("last", { ft_proconsul: "16" }),
     member("gone", { ft_proconsul: "14" }, "left"),
     member("old", { ft_proconsul: "14" }),
     member("hidden", { ft_proconsul: "4" }),

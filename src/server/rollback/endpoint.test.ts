@@ -11,8 +11,8 @@ import { rollbackEndpoint } from "./endpoint.ts";
 import { features } from "../../wire/gossip/features.ts";
 
 test.each([
-  { To: "v1.0.0-rc.4", afterMs: 0, isPossible: true, isRequested: false },
-  { To: "1.0", afterMs: 0, isPossible: true, isRequested: false },
+  { To: "v1.0.0-rc.5", afterMs: 0, isPossible: true, isRequested: false },
+  { To: "1.0.0", afterMs: 0, isPossible: true, isRequested: false },
   { To: "v1.16.4", afterMs: 0, isPossible: false, isRequested: true },
   { To: "consul", afterMs: 599_000, isPossible: false, isRequested: true },
   { To: "consul", afterMs: 600_000, isPossible: false, isRequested: false },
@@ -34,5 +34,5 @@ test.each(["0.6", "0.9", "1.0.0-rc.3"])("%s, which is not the last release, is r
     rollbackEndpoint,
   ]);
   const verdict = server.call(operatorCheckRollback, RollbackRequest.make({ Datacenter: "dc1", To }));
-  expect(await verdict.catch(messageOf)).toEndWith("use one of consul, 1.0.0-rc.4, 1.0.0-rc.5");
+  expect(await verdict.catch(messageOf)).toEndWith("use one of consul, 1.0.0-rc.5, 1.0.0-rc.6");
 });

@@ -22,18 +22,9 @@ test("a yes for Consul names the precautions, on stderr beside JSON", async () =
 
 test.each([
   { isPossible: false, to: "consul", code: 2 },
-  { isPossible: true, to: "1.0.0-rc.4", code: 0 },
+  { isPossible: true, to: "1.0.0-rc.5", code: 0 },
 ])("exit code $code for $to comes without them", async ({ isPossible, to, code }) => {
   const { exit, stdout, stderr } = await check(isPossible, `-to=${to}`);
   expect([exit, stderr]).toEqual([code, ""]);
   expect(stdout).not.toContain("bootstrap");
-});
-
-test.each([
-  { isPossible: true, to: "1.0.0-rc.4", isNamed: true },
-  { isPossible: false, to: "1.0.0-rc.4", isNamed: false },
-  { isPossible: true, to: "1.0.0-rc.5", isNamed: false },
-])("only a yes for a release that discards histories names them: %j", async ({ isPossible, to, isNamed }) => {
-  const { stdout } = await check(isPossible, `-to=${to}`);
-  expect(stdout.includes("discards the key history")).toBe(isNamed);
 });

@@ -1,4 +1,4 @@
-import { checkRollback, discardsHistories } from "../../../client/operator/rollback.ts";
+import { checkRollback } from "../../../client/operator/rollback.ts";
 import { stringFlag } from "../../../lib/go/flag-table.ts";
 import { releaseOf } from "../../../lib/text/release-name.ts";
 import { clientFlags, connect } from "../../client-flags.ts";
@@ -11,14 +11,6 @@ const stepsForConsul = [
   "With fewer than three servers, start Consul on a spare host, and let it become a voter before another server leaves. Consul cannot read Proconsul's log.",
 ];
 
-const historyLoss =
-  "It discards the health history. Outside the prefixes that keep values, it also discards the key history, and records none.";
-
-function precautionsFor(target: string): readonly string[] {
-  if (target === "consul") return stepsForConsul;
-  return discardsHistories(target) ? [historyLoss] : [];
-}
-
 export const rollbackCheckCommand = defineCommand({
   usage: "operator rollback check [options]",
   about: `Checks whether a server that runs Consul 1.16 or the previous release could join now, and lists the obstacles.
@@ -26,8 +18,8 @@ export const rollbackCheckCommand = defineCommand({
     $ {program} operator rollback check -to=consul
 
 If the logs hold commands that the older server cannot replay, the check also asks the servers to compact
-them. Repeat it until it finds no obstacle. A yes comes with the precautions that the check cannot
-verify, and names the histories that the previous release discards. With -format=json, they go to stderr.`,
+them. Repeat it until it finds no obstacle. A yes for Consul comes with the precautions that the
+check cannot verify. With -format=json, they go to stderr.`,
   exitCodes: { 0: "it could join", 1: "the leader could not be queried", 2: "there are obstacles" },
   flags: {
     ...clientFlags,
@@ -60,7 +52,7 @@ verify, and names the histories that the previous release discards. With -format
       if (Total > Obstacles.length) out(`\n${Total - Obstacles.length} more are not shown.`);
     }
 
-    if (Possible) for (const step of precautionsFor(target)) (isJson ? err : out)(step);
+    if (Possible && target === "consul") for (const step of stepsForConsul) (isJson ? err : out)(step);
     return Possible ? 0 : 2;
   },
 });
