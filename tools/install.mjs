@@ -117,6 +117,11 @@ function run(cwd, program, args) {
 }
 
 async function main() {
+  // npm only warns about `engines`.
+  if (Number.parseInt(process.versions.node) < 26) {
+    say(`Node 26 or newer is required, but this is Node ${process.versions.node}`);
+    process.exit(1);
+  }
   // An installed package has no lockfile, and its user's project provides the dependencies.
   if (!existsSync(join(root, "package-lock.json"))) return;
   if (!isLockHeld() && missingPackages().length === 0 && isBunReady()) return;

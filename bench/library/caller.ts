@@ -1,4 +1,4 @@
-/** Runs each load on stdin with one library, and prints its CPU microseconds per call. Also runs on Node 20. */
+/** Runs each load on stdin with one library, and prints its CPU microseconds per call. Also runs on Node. */
 import { Agent } from "node:http";
 import { createRequire } from "node:module";
 import { createInterface } from "node:readline";

@@ -5,6 +5,7 @@ import { cpSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } fro
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import description from "../../package.json" with { type: "json" };
+import { reportingNode } from "../support/node-version.ts";
 import { ownEnv } from "../support/npm-environment.ts";
 
 const installing = 'proconsul: installing the dependencies with "npm ci"';
@@ -70,6 +71,17 @@ test("every script installs first, except those that the installation runs", () 
     ([, command]) => !command.startsWith("node tools/install.mjs "),
   );
   expect(others.map(([name]) => name)).toEqual(["prepare"]);
+});
+
+test.each(["start", "test"])("npm %s stops on an older Node than `engines` names", async (script) => {
+  const oldest = Number(description.engines.node.slice(">=".length));
+  const { isOk, stdout, stderr } = await npm(script, reportingNode(`${oldest - 1}.9.0`));
+  expect({ isOk, stdout, stderr }).toEqual({
+    isOk: false,
+    stdout: "",
+    stderr: `proconsul: Node ${oldest} or newer is required, but this is Node ${oldest - 1}.9.0\n`,
+  });
+  expect(existsSync(join(tree, "node_modules"))).toBe(false);
 });
 
 test("two commands in a fresh clone install once, and again only after the lockfile changes", async () => {

@@ -1,4 +1,4 @@
-/** Runs the client's failure handling on the oldest and the newest Node, on Bun, and in a VM context. */
+/** Runs the client's failure handling on Node, on Bun, and in a VM context. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { execFile } from "node:child_process";
 import { cpSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -7,17 +7,11 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { writeSdk } from "../../tools/harness/built-sdk.ts";
 import { httpsCertificates } from "../../tools/harness/http2-proxy.ts";
-import { haveProgram } from "../../tools/harness/needs.ts";
 import { program } from "../../tools/harness/program.ts";
-import { toolCache } from "../../tools/harness/tool-cache.ts";
 
 const slowMs = 120_000;
 const folder = mkdtempSync(join(tmpdir(), "client-failures-"));
 const sdk = join(folder, "sdk");
-/** `.ci/run` installs them. */
-const nodes = ["20", "26"]
-  .map((major) => join(toolCache, `node-${major}`, "bin/node"))
-  .filter((node) => haveProgram(node));
 
 async function run(
   command: string,
@@ -35,7 +29,7 @@ beforeAll(async () => {
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 test.each([
-  ...[...nodes, process.execPath].map((runtime) => ({ runtime, realm: "main" })),
+  ...["node", process.execPath].map((runtime) => ({ runtime, realm: "main" })),
   { runtime: "node", realm: "vm" },
 ])(
   "$runtime judges failures in the $realm context",

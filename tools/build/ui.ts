@@ -15,7 +15,7 @@ import { languagePlugin } from "./ui-language-plugin.ts";
 
 const uiFolder = join(import.meta.dirname, "../../src/ui");
 
-/** Polyfill for the symbol that `using` needs. Added to every script that may run first. */
+/** Polyfill for the symbol behind `using`, which Safari lacks before 27.3. Added to every script that may run first. */
 const disposal = 'Symbol.dispose??=Symbol.for("Symbol.dispose");';
 
 /** Output scripts by file name, with their sources and imports. */

@@ -2,27 +2,20 @@ import { DecodeError } from "../errors.ts";
 
 /** Skips most digits in strings, such as those of a sequence key. */
 const longNumber = /(?:^|[\s:,[])-?\d{16}/u;
-const stringOrNumber = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?/gsu;
 
-/**
- * Parses an agent's JSON with exact integers: those beyond 53 bits become `bigint`. Throws `DecodeError`.
- *
- * Browsers load this, so it uses the native parser and passes long numbers through as marked strings.
- */
+/** Parses an agent's JSON with exact integers: those beyond 53 bits become `bigint`. Throws `DecodeError`. */
 export function parseExactJson(text: string): unknown {
   try {
-    if (!longNumber.test(text)) return JSON.parse(text);
-    let marker = "#";
-    // No encoder escapes "#", so this search finds any string that starts with the marker.
-    while (text.includes(`"${marker}`)) marker += "#";
-    const marked = text.replace(stringOrNumber, (found) =>
-      /^-?\d{16,}$/u.test(found) && !Number.isSafeInteger(Number(found)) ? `"${marker}${found}"` : found,
-    );
-    return JSON.parse(marked, (_, value: unknown) =>
-      typeof value === "string" && value.startsWith(marker) ? BigInt(value.slice(marker.length)) : value,
-    );
+    return longNumber.test(text) ? JSON.parse(text, reviveInteger) : JSON.parse(text);
   } catch (cause) {
     // The parser's message may quote a secret.
     throw new DecodeError("failed to decode the agent's reply: it is not valid JSON", { cause });
   }
+}
+
+/** Reviver for `JSON.parse` that turns an integer beyond 53 bits into a `bigint`. */
+export function reviveInteger(_: string, value: unknown, context: { readonly source?: string }): unknown {
+  if (typeof value !== "number" || Math.abs(value) <= Number.MAX_SAFE_INTEGER) return value;
+  const { source = "" } = context;
+  return /^-?\d+$/u.test(source) ? BigInt(source) : value;
 }

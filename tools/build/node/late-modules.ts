@@ -1,8 +1,9 @@
 /**
- * Makes the Node bundle load three built-in modules with their first user, instead of hoisting the import.
+ * Makes the Node bundle load each built-in module with its first user, instead of hoisting the import.
  *
- * Importing them creates `process.stderr`, which makes a shared pipe non-blocking unless `redirectRuntimeStreams` has
- * run. `node:http` and `node:util` do so on Node 26, since an import evaluates all of their lazy exports.
+ * An older Node would reject the import of a name that it lacks, before the bundle's version check runs. Also,
+ * importing `node:http`, `node:http2` or `node:util` creates `process.stderr`, which makes a shared pipe non-blocking
+ * unless `redirectRuntimeStreams` has run.
  */
 import type { BunPlugin } from "bun";
 
@@ -11,7 +12,8 @@ const namespace = "late-modules";
 export const lateModulesPlugin: BunPlugin = {
   name: namespace,
   setup(build) {
-    build.onResolve({ filter: /^node:(?:http|http2|util)$/u }, ({ path }) => ({
+    // The bundler's own prelude needs `node:module` before any module has run.
+    build.onResolve({ filter: /^node:(?!module$)/u }, ({ path }) => ({
       path: path.slice("node:".length),
       namespace,
     }));
