@@ -39,12 +39,12 @@ if (!("Deno" in globalThis)) appendFileSync(process.env.${usageVariable} ?? "/de
   );
 }
 
-/** Unpacks `commit` into the new directory `tree`. The release uses the working tree's npm packages. */
+/** Unpacks `commit` into the new directory `tree`. Installs the npm packages that it locks. */
 export function unpack(commit: string, tree: string): void {
   mkdirSync(tree);
   execFileSync("git", ["-C", root, "archive", `--output=${tree}.tar`, commit]);
   execFileSync("tar", ["-xf", `${tree}.tar`, "-C", tree]);
-  symlinkSync(join(root, "node_modules"), join(tree, "node_modules"));
+  execFileSync("node", ["tools/install.mjs"], { cwd: tree });
 }
 
 /** Unpacks `commit`, and replaces its program, its CLI and optionally its library. */
