@@ -1,9 +1,9 @@
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { EventQueue } from "./event-queue.ts";
 
-test("events are ordered by time, then by insertion", () => {
-  fc.assert(
+test("events are ordered by time, then by insertion", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(20)), (times) => {
       const queue = new EventQueue<number>();
       for (const [at, time] of times.entries()) queue.add(time, at);

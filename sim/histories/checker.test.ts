@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { checkLinearizable, type Call, type Model } from "./checker.ts";
 import { keyModel, lockModel, type KeyOp, type LockOp } from "./models.ts";
 
@@ -216,7 +216,7 @@ function someCalls<Op extends KeyOp | LockOp>(op: fc.Arbitrary<Op>): fc.Arbitrar
   return fc.array(call, { maxLength: 7 });
 }
 
-test("agrees with brute force", () => {
+test("agrees with brute force", async () => {
   let good = 0;
   let bad = 0;
   const agree = <Op>(of: Model<Op>, calls: readonly Call<Op>[]): void => {
@@ -225,11 +225,11 @@ test("agrees with brute force", () => {
     else bad += 1;
     expect(checkLinearizable(of, calls).kind).toBe(wanted ? "linearizable" : "impossible");
   };
-  fc.assert(
+  await fc.assert(
     fc.property(someCalls(keyOp), (calls) => agree(model, calls)),
     { numRuns: 750 },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(someCalls(lockOp), (calls) => agree(lockModel, calls)),
     { numRuns: 750 },
   );

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { parseSettingsText } from "../wire/hcl/settings-text.ts";
 import { decodeSettings } from "./decode.ts";
 import { fileSchema } from "./schema.ts";
@@ -44,7 +44,7 @@ test("integers are Go's int in HCL and float64 in JSON", () => {
   expect(problems("autopilot { min_quorum = -1 }")).toContain("-1 overflows uint");
 });
 
-test("any file either loads or fails with a ConfigError", () => {
+test("any file either loads or fails with a ConfigError", async () => {
   const keys = fc.constantFrom(
     "server",
     "ports",
@@ -66,7 +66,7 @@ test("any file either loads or fails with a ConfigError", () => {
       fc.dictionary(keys, tie("tree"), { maxKeys: 5 }),
     ),
   }));
-  fc.assert(
+  await fc.assert(
     fc.property(tree, (file) => {
       try {
         testLoad("-config-file f.json", { "f.json": JSON.stringify(file) });

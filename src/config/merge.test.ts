@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { foldSingleDefinitions, mergeSettings } from "./merge.ts";
 import { fileSchema } from "./schema.ts";
 import type { SettingTree } from "./settings.ts";
@@ -21,16 +21,16 @@ const file: fc.Arbitrary<SettingTree> = fc.record(
 
 const merge = (a: SettingTree, b: SettingTree): SettingTree => mergeSettings(fileSchema, a, b);
 
-test("merging is associative", () => {
-  fc.assert(
+test("merging is associative", async () => {
+  await fc.assert(
     fc.property(file, file, file, (a, b, c) => {
       expect(merge(merge(a, b), c)).toEqual(merge(a, merge(b, c)));
     }),
   );
 });
 
-test("an empty file changes nothing", () => {
-  fc.assert(
+test("an empty file changes nothing", async () => {
+  await fc.assert(
     fc.property(file, (a) => {
       expect(merge(a, {})).toEqual(a);
       expect(merge({}, a)).toEqual(a);

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { KeyedBuckets } from "../lib/async/keyed-buckets.ts";
 import { silentLog, type Log } from "../lib/log.ts";
 import { MemoryNet } from "../lib/testing/memory-net.ts";
@@ -262,7 +262,7 @@ describe("the DNS server", () => {
     const socket = await systemNet.bindUdp({ host: "127.0.0.1", port: 0 }, () => undefined);
     const good = question("web.service.consul.", dnsType.A);
     await fc.assert(
-      fc.asyncProperty(fc.uint8Array({ maxLength: 64 }), fc.nat(good.length), (noise, at) => {
+      fc.property(fc.uint8Array({ maxLength: 64 }), fc.nat(good.length), (noise, at) => {
         socket.send(dnsServer.address, noise);
         socket.send(dnsServer.address, Uint8Array.from([...good.slice(0, at), ...noise]));
         // Yield to the server so that its socket buffer does not overflow.

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { utf8ByteString } from "../lib/bytes/byte-string.ts";
 import { StateStore } from "../state/store/store.ts";
 import { RegisterRequest, DeregisterRequest } from "../wire/structs/catalog.ts";
@@ -80,8 +80,8 @@ const log = fc.array(fc.oneof({ weight: 4, arbitrary: kv }, session, register, d
   maxLength: 60,
 });
 
-test("the same log gives the same snapshot, and a restored snapshot is the same state", () => {
-  fc.assert(
+test("the same log gives the same snapshot, and a restored snapshot is the same state", async () => {
+  await fc.assert(
     fc.property(log, (commands) => {
       const first = machine();
       const second = machine();
@@ -99,8 +99,8 @@ test("the same log gives the same snapshot, and a restored snapshot is the same 
   );
 });
 
-test("a snapshot is a point-in-time view, unaffected by commands applied while it is written", () => {
-  fc.assert(
+test("a snapshot is a point-in-time view, unaffected by commands applied while it is written", async () => {
+  await fc.assert(
     fc.property(log, log, (before, after) => {
       const fsm = machine();
       before.forEach((command, i) => completeCommand(fsm.apply(i + 1, command)));

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { constants, deflateRawSync, gunzipSync } from "node:zlib";
 import { Retention } from "../lib/retention/retention.ts";
 import type { WriteJson } from "../wire/schema/json-writer.ts";
@@ -76,7 +76,7 @@ test("the JSON is right after any changes", async () => {
   const tags = fc.option(fc.array(fc.constantFrom("a", "é")), { nil: undefined });
   const added = fc.array(fc.record({ n: fc.integer({ min: 100, max: 140 }), tags }), { maxLength: 3 });
   const change = fc.record({ at: fc.nat(40), removed: fc.nat(3), added });
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.nat(40),
     fc.array(change),
     fc.record({ isGzip: fc.boolean(), isPretty: fc.boolean() }),

@@ -17,8 +17,8 @@ function pageFor<T>(request: RoutedRequest, rows: readonly T[], cursor: (row: T)
 const keyBytes = fc.uint8Array({ minLength: 1, maxLength: 4 }).map((bytes) => byteString(bytes));
 
 describe("pagination", () => {
-  test("returns every row once, for any key bytes and input order", () => {
-    fc.assert(
+  test("returns every row once, for any key bytes and input order", async () => {
+    await fc.assert(
       fc.property(
         fc.uniqueArray(keyBytes, { maxLength: 12 }),
         fc.integer({ min: 1, max: 5 }),

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { BlockList, isIP } from "node:net";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { isIpv4, networkContains, parseCidr, parseIp, renderCidr, renderHostPort, renderIp } from "./ip.ts";
 
 describe("addresses", () => {
@@ -38,7 +38,7 @@ describe("addresses", () => {
     expect(parseIp(text)).toBeUndefined();
   });
 
-  test("accepts the same addresses as node:net", () => {
+  test("accepts the same addresses as node:net", async () => {
     const part = fc.oneof(
       fc.nat(999).map(String),
       fc.string({ unit: fc.constantFrom(...Array.from("0123456789abcdefF")), maxLength: 5 }),
@@ -47,11 +47,11 @@ describe("addresses", () => {
     const address = fc
       .array(part, { maxLength: 9 })
       .chain((parts) => fc.constantFrom(parts.join("."), parts.join(":")));
-    fc.assert(fc.property(address, (text) => (parseIp(text) !== undefined) === isIP(text) > 0));
+    await fc.assert(fc.property(address, (text) => (parseIp(text) !== undefined) === isIP(text) > 0));
   });
 
-  test("formatting and parsing round-trip", () => {
-    fc.assert(
+  test("formatting and parsing round-trip", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ minLength: 16, maxLength: 16 }), (ip) => {
         expect(parseIp(renderIp(ip))).toEqual(ip);
       }),
@@ -78,8 +78,8 @@ describe("networks", () => {
     },
   );
 
-  test("containment matches BlockList", () => {
-    fc.assert(
+  test("containment matches BlockList", async () => {
+    await fc.assert(
       fc.property(fc.ipV4(), fc.ipV4(), fc.nat(32), (a, b, bits) => {
         const list = new BlockList();
         list.addSubnet(a, bits, "ipv4");

@@ -1,6 +1,6 @@
 /** A reload leaves what a start with the same configuration leaves; so does a new registration. */
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { CheckIo } from "../agent/checks/io.ts";
 import { FakeCatalog, MemoryFiles, testAgent, testSettings, type TestAgent } from "../agent/testing/kit.ts";
 import { AgentWatches } from "../agent/watches/agent-watches.ts";
@@ -213,7 +213,7 @@ const slowMs = 120_000;
 test(
   "a reload equals a fresh start",
   async () => {
-    const property = fc.asyncProperty(configuration, configuration, async (first, second) => {
+    const property = fc.property(configuration, configuration, async (first, second) => {
       const [reloaded, fresh] = [await World.start(first), await World.start(second)];
       await reloaded.reload(second);
       expect(await reloaded.observe()).toEqual(await fresh.observe());
@@ -226,7 +226,7 @@ test(
 test(
   "a reload that fails changes nothing",
   async () => {
-    const property = fc.asyncProperty(configuration, configuration, async (first, second) => {
+    const property = fc.property(configuration, configuration, async (first, second) => {
       const [reloaded, fresh] = [await World.start(first), await World.start(first)];
       const invalid = { ...second, checks: [{ name: "orphan", service_id: "missing", ttl: "1s" }] };
       expect(await reloaded.reload(invalid).catch(String)).toContain("missing");
@@ -240,7 +240,7 @@ test(
 test(
   "registering again equals registering once",
   async () => {
-    const property = fc.asyncProperty(service("web"), service("web"), async (first, second) => {
+    const property = fc.property(service("web"), service("web"), async (first, second) => {
       const [twice, once] = [await World.start({}), await World.start({})];
       await twice.register(first);
       for (const world of [twice, once]) await world.register(second);

@@ -1,6 +1,6 @@
 /** Tests the comparison of `operator upgrade check` and `migrate check` on random states near each size threshold. */
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { leavesOf } from "../client/snapshot/fields.ts";
 import { recordsOf } from "../client/snapshot/items.ts";
 import { checkReplay } from "../client/snapshot/replay.ts";
@@ -82,8 +82,8 @@ const savedRegistrations = (state: Uint8Array): readonly Fields[] =>
     .map(({ value }) => any.decode(new MsgpackReader(value)) as Fields);
 const isRow = ({ Service, Check }: Fields): boolean => Boolean(Service ?? Check);
 
-test("nothing is lost of a snapshot of Consul, of an earlier release, or of this one", () => {
-  fc.assert(
+test("nothing is lost of a snapshot of Consul, of an earlier release, or of this one", async () => {
+  await fc.assert(
     fc.property(catalogs, keys, fc.constantFrom<Form>("repeated", "flagged"), (catalog, more, form) => {
       const state = stateOf(registrations(catalog, form), more);
       for (const one of [state, replay(state)]) {
@@ -94,8 +94,8 @@ test("nothing is lost of a snapshot of Consul, of an earlier release, or of this
   );
 });
 
-test("a loss is reported once, for the item that suffers it", () => {
-  fc.assert(
+test("a loss is reported once, for the item that suffers it", async () => {
+  await fc.assert(
     fc.property(catalogs, (catalog) => {
       const all = registrations(catalog, "repeated").map((record) => ({
         ...record,
@@ -116,9 +116,9 @@ test("a loss is reported once, for the item that suffers it", () => {
   );
 });
 
-test("on the way back, a row has no field that an earlier release omits, and Consul sees each whole node last", () => {
+test("on the way back, a row has no field that an earlier release omits, and Consul sees each whole node last", async () => {
   const seen = new Set<boolean>();
-  fc.assert(
+  await fc.assert(
     fc.property(catalogs, (catalog) => {
       const saved = savedRegistrations(replay(stateOf(registrations(catalog, "repeated"))));
       for (const name of new Set(saved.map(({ Node }) => Node))) {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { until } from "../runtime/testing/until.ts";
 import { ConnectionBudget, waitLimits } from "./connection-budget.ts";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { byteString } from "../lib/bytes/byte-string.ts";
 import type { Connection } from "../lib/net.ts";
 import { MsgpackReader } from "../wire/msgpack/reader.ts";
@@ -122,7 +122,7 @@ describe("calls", () => {
     );
     const { pool, server } = await startTestRpcServer({ methods: [list] });
     await fc.assert(
-      fc.asyncProperty(sizes, async (wanted) => {
+      fc.property(sizes, async (wanted) => {
         const replies = await Promise.all(
           wanted.map(([index, size]) =>
             pool.call(server, {
@@ -464,7 +464,7 @@ describe("the RPC server", () => {
     const chunks = fc.array(fc.uint8Array({ maxLength: 80 }), { maxLength: 6 });
     const rpcServer = await startTestRpcServer({ methods: [leader], rpcListener: { requestBytesMax: 1000 } });
     await fc.assert(
-      fc.asyncProperty(fc.constantFrom(0, 4, 5, 7), chunks, async (first, list) => {
+      fc.property(fc.constantFrom(0, 4, 5, 7), chunks, async (first, list) => {
         const connection = await raw(rpcServer, first);
         listening(connection);
         for (const chunk of list) connection.write(chunk);

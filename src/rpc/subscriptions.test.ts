@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { DecodeError } from "../lib/errors.ts";
 import { silentLog } from "../lib/log.ts";
 import { decodeGrpcMessage, encodeGrpcMessage, grpcStatus } from "../wire/grpc/framing.ts";
@@ -263,8 +263,8 @@ describe("a subscription", () => {
   });
 });
 
-test("arbitrary request bytes throw only DecodeError", () => {
-  fc.assert(
+test("arbitrary request bytes throw only DecodeError", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
       try {
         decodeSubscribeRequest(bytes);

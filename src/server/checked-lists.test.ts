@@ -17,9 +17,9 @@ function tokenOf(lists: CheckedLists, key: string, mayRead = isOdd) {
   };
 }
 
-test("each version gives the readable rows, and only its new rows are checked", () => {
+test("each version gives the readable rows, and only its new rows are checked", async () => {
   const version = fc.uniqueArray(fc.nat(15)).map((rows) => rows.toSorted((a, b) => a - b));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(version), (versions) => {
       const read = tokenOf(new CheckedLists(new Retention()), "a");
       for (const [at, all] of versions.entries()) {

@@ -1,6 +1,6 @@
 /** Config reload through `reload`, SIGHUP and `auto_reload_config`. */
 import { afterAll, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Resolver } from "node:dns/promises";
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
@@ -362,7 +362,7 @@ test(
       expect((await fetch(`${reloaded.httpUrl}/v1/agent/reload`, { method: "PUT" })).status).toBe(200);
       return describeListeners(reloaded);
     };
-    for (const keys of fc.sample(listenerKeys, 3)) {
+    for (const keys of await fc.sample(listenerKeys, { numRuns: 3 })) {
       const seen = await reload(keys);
       await using fresh = await start();
       expect(seen).toEqual(await describeListeners(fresh));

@@ -4,7 +4,7 @@
  */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { connect } from "node:net";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { areas, entriesOf, type Entry } from "../../src/wire/api/table.ts";
 import { startAgent, type AgentProcess } from "../../tools/harness/agent-process.ts";
 import { httpsFor } from "../../tools/harness/http2-proxy.ts";
@@ -33,27 +33,22 @@ afterAll(() => agent[Symbol.asyncDispose]());
 test("random paths, parameters and bodies never break the agent", async () => {
   const text = fc.oneof(fc.string({ unit: "binary" }), fc.string(), fc.json());
   await fc.assert(
-    fc.asyncProperty(
-      fc.constantFrom(...writes),
-      fc.constantFrom(...reads),
-      text,
-      async (write, read, given) => {
-        const written = await fetch(`${agent.httpUrl}${write.path.replace(/\{\w+\}/g, "x")}`, {
-          method: write.method,
-          body: given,
-        });
-        expect(written.status).toBeLessThan(600);
-        const query = encodeURIComponent(given.replace(/[\ud800-\udfff]/g, ""));
-        const found = await fetch(`${agent.httpUrl}${target(read, query)}`);
-        expect(found.status).toBeLessThan(600);
-        await Promise.all([written.arrayBuffer(), found.arrayBuffer()]);
-      },
-    ),
+    fc.property(fc.constantFrom(...writes), fc.constantFrom(...reads), text, async (write, read, given) => {
+      const written = await fetch(`${agent.httpUrl}${write.path.replace(/\{\w+\}/g, "x")}`, {
+        method: write.method,
+        body: given,
+      });
+      expect(written.status).toBeLessThan(600);
+      const query = encodeURIComponent(given.replace(/[\ud800-\udfff]/g, ""));
+      const found = await fetch(`${agent.httpUrl}${target(read, query)}`);
+      expect(found.status).toBeLessThan(600);
+      await Promise.all([written.arrayBuffer(), found.arrayBuffer()]);
+    }),
     { numRuns: 100 },
   );
   const port = Number(new URL(agent.httpUrl).port);
   await fc.assert(
-    fc.asyncProperty(fc.uint8Array({ maxLength: 300 }), async (bytes) => {
+    fc.property(fc.uint8Array({ maxLength: 300 }), async (bytes) => {
       await new Promise<void>((resolve) => {
         const socket = connect(port, "127.0.0.1", () => socket.end(bytes));
         socket.on("data", () => undefined).on("error", () => resolve());
@@ -92,7 +87,7 @@ const fragments = [
 test("any sequence of request fragments gets complete responses, and the agent keeps serving", async () => {
   const port = Number(new URL(agent.httpUrl).port);
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(fc.constantFrom(...fragments), { minLength: 1, maxLength: 14 }),
       fc.nat(200),
       async (parts, cut) => {

@@ -96,6 +96,13 @@ const worldly = `const f = (): void => undefined;\nexport const all = [${globals
 const runtimeSource = "export const x = Bun.version;\n";
 const tangled = "export const a = 1, f = (x: number): number => (x < 0 ? -1 : x > 0 ? 1 : 0);\n";
 
+const propertyTest = (keyword: string): string => `import { test } from "bun:test";
+import * as fc from "fast-check";
+test("false", async () => {
+  ${keyword} fc.assert(fc.property(fc.nat(), () => false));
+});
+`;
+
 /** Returns a function with that many paths. Its switch adds only one. */
 function branching(count: number): string {
   const ifs = Array.from({ length: count - 2 }, (_, at) => `if (x === ${at}) return;`);
@@ -106,6 +113,9 @@ function branching(count: number): string {
 const rules = lint({
   ...Object.fromEntries(pureFolders.map((folder) => [`${folder}/a.ts`, worldly])),
   "src/lib/a.test.ts": "export const x = [Date.now(), Bun.version];\n",
+  "src/lib/awaited.test.ts": propertyTest("await"),
+  "src/lib/forgotten.test.ts": propertyTest(""),
+  "test/forgotten.test.ts": propertyTest(""),
   "src/agent/a.ts": runtimeSource,
   "src/server/tangled.ts": tangled,
   "src/server/tangled.test.ts": tangled,
@@ -137,6 +147,12 @@ test.each(everywhere.map(({ rule }, index) => [rule, index] as const))(
     expect(rules[everywherePath(index)]).toEqual([rule]);
   },
 );
+
+test("a test must await its property", () => {
+  expect(rules["src/lib/awaited.test.ts"]).toEqual([]);
+  expect(rules["src/lib/forgotten.test.ts"]).toEqual(["typescript(no-floating-promises)"]);
+  expect(rules["test/forgotten.test.ts"]).toEqual(["typescript(no-floating-promises)"]);
+});
 
 test("the core's sources nest no conditionals, and declare one name at a time", () => {
   expect(rules["src/server/tangled.ts"]).toEqual(["eslint(no-nested-ternary)", "eslint(one-var)"]);

@@ -12,26 +12,10 @@ const defaultCount = 100;
 const runCount = Number(process.env["FUZZ_RUNS"]);
 if (!Number.isSafeInteger(runCount) || runCount < 1) throw new Error("FUZZ_RUNS is a positive whole number");
 
-/** Parameters already multiplied, since `assert` calls `check`. */
-const done = new WeakSet<object>();
-
-function longer<Given extends { readonly numRuns?: number; readonly seed?: number }>(
-  given: Given | undefined,
-): Given {
-  if (given !== undefined && done.has(given)) return given;
+/** Captures the original first: mocking also changes the bindings of `original`. */
+const { assert } = original;
+const longerAssert: typeof assert = (property, given) => {
   const numRuns = Math.ceil(((given?.numRuns ?? defaultCount) * runCount) / defaultCount);
-  const result = { ...given, numRuns, seed: Date.now() } as Given;
-  done.add(result);
-  return result;
-}
-
-/** Captures the originals first: mocking also changes the bindings of `original`. */
-const { assert, check } = original;
-const longerAssert = ((property, given) => assert(property, longer(given))) as typeof assert;
-const longerCheck = ((property, given) => check(property, longer(given))) as typeof check;
-const patched = { assert: longerAssert, check: longerCheck };
-void mock.module("fast-check", () => ({
-  ...original,
-  ...patched,
-  default: { ...original.default, ...patched },
-}));
+  return assert(property, { ...given, numRuns, seed: Date.now() });
+};
+void mock.module("fast-check", () => ({ ...original, assert: longerAssert }));

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
 import { resources, type Permission } from "../../wire/acl/permission.ts";
 import { ruleAuthorizer, type RuleAuthorizerInput } from "./authorizer.ts";
@@ -107,22 +107,22 @@ const permissions: readonly Permission[] = [
   ...resources.flatMap((resource) => [`${resource}:read`, `${resource}:write`] as const),
 ];
 
-test("rules round-trip through rendering and parsing", () => {
-  fc.assert(
+test("rules round-trip through rendering and parsing", async () => {
+  await fc.assert(
     fc.property(ruleArbitrary, (rule) => {
       expect(parseRules(renderRule(rule)).rules).toEqual([rule]);
     }),
   );
 });
 
-test("applying an explanation grants the permission", () => {
+test("applying an explanation grants the permission", async () => {
   const query = fc.record({
     permission: fc.constantFrom(...permissions),
     name: fc.constantFrom(...names),
     names: fc.constantFrom("one" as const, "all" as const),
   });
   const sets = fc.array(fc.array(ruleArbitrary, { maxLength: 6 }), { maxLength: 3 });
-  fc.assert(
+  await fc.assert(
     fc.property(
       sets,
       query,

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { resources, type Permission } from "../../wire/acl/permission.ts";
 import type { RecordedPermission } from "../recorder.ts";
 import { needs, ruleAuthorizer } from "./authorizer.ts";
@@ -93,8 +93,8 @@ function implies(
   return isSame && (which === "one" ? name === wantedName : wantedName.startsWith(name));
 }
 
-test("the rules allow everything recorded, and without merging nothing else", () => {
-  fc.assert(
+test("the rules allow everything recorded, and without merging nothing else", async () => {
+  await fc.assert(
     fc.property(
       fc.array(recorded, { maxLength: 12 }),
       fc.constantFrom(undefined, 2),

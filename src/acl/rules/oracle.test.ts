@@ -1,6 +1,6 @@
 /** Compares rule lookups with a brute-force implementation over all rules and names. */
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { ruleAuthorizer } from "./authorizer.ts";
 import { levels, type Level, type Rule } from "./rule-set.ts";
 
@@ -33,9 +33,9 @@ function decides(rules: readonly Rule[], name: string): Level | undefined {
   return found.includes("deny") ? "deny" : levels.findLast((level) => found.includes(level));
 }
 
-test("may, mayAll and maySome agree with the brute-force result", () => {
+test("may, mayAll and maySome agree with the brute-force result", async () => {
   const sets = fc.array(fc.array(ruleArbitrary, { maxLength: 5 }), { maxLength: 3 });
-  fc.assert(
+  await fc.assert(
     fc.property(
       sets,
       fc.constantFrom("read", "list", "write"),

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { parseStoredRules, parseRules, RulesError } from "./parse.ts";
 
 const read = { resource: "key", scope: "exact", name: "a", level: "read" } as const;
@@ -115,7 +115,7 @@ test("a stored policy is parsed as leniently as in Consul", () => {
   expect(() => parseStoredRules('{acl: "read"}')).toThrow("1:4: illegal char");
 });
 
-test("arbitrary text parses or throws RulesError", () => {
+test("arbitrary text parses or throws RulesError", async () => {
   const bit = fc.constantFrom(
     "{",
     "}",
@@ -134,7 +134,7 @@ test("arbitrary text parses or throws RulesError", () => {
     "null",
     "1",
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.oneof(bit, fc.string()), { maxLength: 30 }), fc.boolean(), (bits, isJson) => {
       try {
         parseRules((isJson ? "{" : "") + bits.join(""));

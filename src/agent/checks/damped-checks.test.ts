@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { splitHoldNotice } from "../../domain/hold-notice.ts";
 import { silentLog } from "../../lib/log.ts";
 import { noMetrics } from "../../lib/metrics.ts";
@@ -15,7 +15,7 @@ const Damping = CheckDamping.make({ HalfLife: 10 * second, MaxHold: 120 * second
 const ttl = { CheckID: "c", TTL: 3600 * second };
 
 describe("the damper", () => {
-  test("never reports better than the result, and no hold outlasts MaxHold", () => {
+  test("never reports better than the result, and no hold outlasts MaxHold", async () => {
     const steps = fc.array(fc.tuple(fc.constantFrom(...checkStatuses), fc.nat(9000)), {
       maxLength: 80,
       size: "max",
@@ -30,7 +30,7 @@ describe("the damper", () => {
         return checkStatuses.indexOf(status) >= checkStatuses.indexOf(result) && untilMs <= startMs + 120_000;
       });
     });
-    expect(fc.check(property).counterexample).toBeNull();
+    await fc.assert(property);
   });
 
   test("ignores rare changes and repeated results", () => {

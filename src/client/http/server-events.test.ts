@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { serverEvents, type ServerEvent } from "./server-events.ts";
 
 async function read(text: string, cuts: readonly number[] = []): Promise<readonly ServerEvent[]> {
@@ -42,7 +42,7 @@ test("parses the same for any chunk boundaries", async () => {
   const full = await read(text);
   expect(full).toHaveLength(4);
   await fc.assert(
-    fc.asyncProperty(fc.array(fc.nat(200), { maxLength: 12 }), async (cuts) => {
+    fc.property(fc.array(fc.nat(200), { maxLength: 12 }), async (cuts) => {
       expect(await read(text, cuts)).toEqual([...full]);
     }),
   );

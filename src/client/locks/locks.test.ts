@@ -321,7 +321,7 @@ describe("a semaphore", () => {
 
   test("never exceeds the limit under any response order", async () => {
     await fc.assert(
-      fc.asyncProperty(fc.scheduler(), fc.integer({ min: 1, max: 3 }), async (scheduler, limit) => {
+      fc.property(fc.scheduler(), fc.integer({ min: 1, max: 3 }), async (scheduler, limit) => {
         const world = new World();
         world.agent.deliver = (reply) => scheduler.schedule(Promise.resolve(reply));
         let inside = 0;

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { rejection } from "../../lib/testing/rejection.ts";
 import { removedField, withoutLongValues } from "./long-values.ts";
 
@@ -20,7 +20,7 @@ test("it removes exactly the long values, wherever the chunks end", async () => 
     Value: fc.nat(40).map((length) => "A".repeat(length)),
   });
   const chunkBytes = fc.integer({ min: 1, max: 99 });
-  const property = fc.asyncProperty(fc.array(row), chunkBytes, fc.nat(1), async (rows, size, indent) => {
+  const property = fc.property(fc.array(row), chunkBytes, fc.nat(1), async (rows, size, indent) => {
     expect(JSON.parse(await filtered(JSON.stringify(rows, null, indent), size))).toEqual(
       rows.map((one) => (one.Value.length > 16 ? { ...one, Value: "", [removedField]: "true" } : one)),
     );

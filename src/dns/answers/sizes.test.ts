@@ -1,6 +1,6 @@
 /** Response size limits, which bound DNS amplification with a spoofed source address. */
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { decodeMessage } from "../../wire/dns/decode.ts";
 import { encodeMessage } from "../../wire/dns/encode.ts";
 import { dnsType, type DnsRecord } from "../../wire/dns/message.ts";
@@ -29,28 +29,19 @@ test("UDP responses fit the client's limit or hold a single record", async () =>
     ednsBytes: fc.option(fc.integer({ min: 0, max: 65_535 }), { nil: undefined }),
   });
   await fc.assert(
-    fc.asyncProperty(
-      fc.array(one, { maxLength: 8 }),
-      options,
-      fc.boolean(),
-      async (parts, hints, compression) => {
-        const nodes = parts.map(({ index, node }, at) => instance(at === 0 ? 1 : index, { node }));
-        const local = resolverFixture(new Catalog(nodes, true), { compression });
-        const limit = Math.max(512, hints.ednsBytes ?? 0);
-        for (const answer of [
-          await slow(local, hints),
-          await slow(local, hints),
-          await quick(local, hints),
-        ]) {
-          if (answer === undefined || answer.length <= limit) continue;
-          const { answers, authority, additional } = decodeMessage(answer);
-          expect(answers.length + authority.length).toBe(1);
-          // The address of the SRV target.
-          expect(additional.length).toBeLessThanOrEqual(1);
-          expect(answer.length).toBeLessThan(singleBytesMax);
-        }
-      },
-    ),
+    fc.property(fc.array(one, { maxLength: 8 }), options, fc.boolean(), async (parts, hints, compression) => {
+      const nodes = parts.map(({ index, node }, at) => instance(at === 0 ? 1 : index, { node }));
+      const local = resolverFixture(new Catalog(nodes, true), { compression });
+      const limit = Math.max(512, hints.ednsBytes ?? 0);
+      for (const answer of [await slow(local, hints), await slow(local, hints), await quick(local, hints)]) {
+        if (answer === undefined || answer.length <= limit) continue;
+        const { answers, authority, additional } = decodeMessage(answer);
+        expect(answers.length + authority.length).toBe(1);
+        // The address of the SRV target.
+        expect(additional.length).toBeLessThanOrEqual(1);
+        expect(answer.length).toBeLessThan(singleBytesMax);
+      }
+    }),
     { numRuns: 100 },
   );
 });
@@ -91,7 +82,7 @@ test.each(unfitNames)("a name that DNS cannot carry does not fail other instance
   expect(await answersBeside({ address: name }, dnsType.A)).toEqual(["A"]);
 });
 
-test("trimming keeps as many answers as fit, however their sizes vary", () => {
+test("trimming keeps as many answers as fit, however their sizes vary", async () => {
   const sizes = fc.array(fc.constantFrom(1, 2, 30, 3_000), { minLength: 2, maxLength: 80, size: "max" });
   const property = fc.property(sizes, fc.integer({ min: 513, max: 30_000 }), (lengths, ednsBytes) => {
     const request = question({ name: "a.consul.", type: dnsType.TXT, ednsBytes });
@@ -111,7 +102,7 @@ test("trimming keeps as many answers as fit, however their sizes vary", () => {
     );
     expect(trim(request, { ...request, answers }, options).message.answers).toHaveLength(fitting.length);
   });
-  fc.assert(property);
+  await fc.assert(property);
 });
 
 test.each([

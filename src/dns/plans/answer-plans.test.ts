@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Retention } from "../../lib/retention/retention.ts";
 import { encodeMessage } from "../../wire/dns/encode.ts";
 import { dnsType } from "../../wire/dns/message.ts";
@@ -49,7 +49,7 @@ describe("cached answers", () => {
     });
     let planned = 0;
     await fc.assert(
-      fc.asyncProperty(fc.array(one, { maxLength: 60 }), options, settings, async (parts, hints, changed) => {
+      fc.property(fc.array(one, { maxLength: 60 }), options, settings, async (parts, hints, changed) => {
         const nodes = parts.map(({ index, ...more }) => instance(index, more));
         const local = resolverFixture(new Catalog(nodes), changed);
         const expected = await slow(local, hints);
@@ -185,8 +185,8 @@ describe("simple queries", () => {
     expect(parseSimpleQuery(bytes, "udp")).toBeUndefined();
   });
 
-  test("of arbitrary bytes never throw", () => {
-    fc.assert(
+  test("of arbitrary bytes never throw", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), fc.nat(60), (noise, at) => {
         parseSimpleQuery(noise, "udp");
         parseSimpleQuery(Uint8Array.from([...edns.slice(0, at), ...noise]), "udp");

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { dnsType } from "../../wire/dns/message.ts";
 import { resolverFixture, Catalog, instance, quick, slow, type TestQuery } from "../testing/catalog.ts";
 
@@ -72,7 +72,7 @@ describe("the NXDOMAIN fast path", () => {
     let answered = 0;
     // Few random queries take the fast path, so a fixed seed guarantees that some are compared.
     await fc.assert(
-      fc.asyncProperty(options, settings, async (hints, changed) => {
+      fc.property(options, settings, async (hints, changed) => {
         const local = resolverFixture(new Catalog([instance(1)], true), changed);
         const answer = await quick(local, hints);
         if (answer === undefined) return;

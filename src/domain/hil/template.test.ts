@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { HilError } from "./parse.ts";
 import measured from "./testdata/templates-1.16.json";
 import { HilTemplate, type HilNames, type HilScope } from "./template.ts";
@@ -62,13 +62,13 @@ test.each([
   expect(rendered(template, "t-web-1")).toBe(text);
 });
 
-test("any input either renders or throws HilError", () => {
+test("any input either renders or throws HilError", async () => {
   const piece = fc.constantFrom(
     ...'${|}|"|\\|$|(|)|[|]|name.full|match|1|2.5|true| |\n|+|-|*|/|%|?|:|==|!=|<|>=|&&|!|,|.|é|😀'.split(
       "|",
     ),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(piece, { maxLength: 14 }), (pieces) => {
       try {
         expect(typeof rendered(`\${${pieces.join("")}`, "t-a-b")).toBe("string");
@@ -80,8 +80,8 @@ test("any input either renders or throws HilError", () => {
   );
 });
 
-test("a string without dollar signs renders unchanged", () => {
-  fc.assert(
+test("a string without dollar signs renders unchanged", async () => {
+  await fc.assert(
     fc.property(
       fc.string().filter((text) => !text.includes("$")),
       (text) => {

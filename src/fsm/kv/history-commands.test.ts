@@ -1,6 +1,6 @@
 import { completeWork } from "../../lib/async/sliced-work.ts";
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import { historyLimitsKey } from "../../state/kv/history-limits.ts";
 import { kvDeletedKeys, kvVersions } from "../../state/kv/versions.ts";
@@ -79,7 +79,7 @@ const command = fc.oneof(
     .map((rule) => () => limits({ Prefix: "a/", ...rule })),
 );
 
-test("every version has the value that the key had at its index, and a restored server stays identical", () => {
+test("every version has the value that the key had at its index, and a restored server stays identical", async () => {
   const log = fc.array(fc.tuple(command, fc.integer({ min: 1, max: 50 })), { minLength: 30, maxLength: 50 });
   const property = fc.property(log, fc.nat(29), (entries, restoreAt) => {
     const [first, second] = [machine(), machine()];
@@ -103,7 +103,7 @@ test("every version has the value that the key had at its index, and a restored 
     expect(wrong).toEqual([]);
     expect(snapshotOf(second.fsm).equals(snapshotOf(first.fsm))).toBe(true);
   });
-  fc.assert(property, { numRuns: 8 });
+  await fc.assert(property, { numRuns: 8 });
 });
 
 test("a snapshot in progress is not affected by later writes and purges", () => {

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { listingRule } from "../../domain/kv-history-defaults.ts";
 import { completeWork } from "../../lib/async/sliced-work.ts";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
@@ -115,7 +115,7 @@ const step = fc.oneof(
     }),
 );
 
-test("listed changes have no wrong value, survive a snapshot, and do not affect what an earlier release keeps", () => {
+test("listed changes have no wrong value, survive a snapshot, and do not affect what an earlier release keeps", async () => {
   const steps = fc.array(fc.tuple(step, fc.integer({ min: 1, max: 50 })), { minLength: 150, maxLength: 200 });
   const keptBy = ({ history }: Replica) => ({
     changes: history.toArray().flatMap(({ IsListed, Index }) => (IsListed ? [] : Index)),
@@ -147,7 +147,7 @@ test("listed changes have no wrong value, survive a snapshot, and do not affect 
     }
     expect(restarted?.snapshot().equals(current.snapshot())).toBe(true);
   });
-  fc.assert(property, { numRuns: 8 });
+  await fc.assert(property, { numRuns: 8 });
 });
 
 test("a key that changes constantly keeps ten listed changes, and the list stays small", () => {

@@ -1,10 +1,10 @@
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { OwnNameSlots } from "./name-slots.ts";
 
-test("slots are unique and bounded by the peak number of names", () => {
+test("slots are unique and bounded by the peak number of names", async () => {
   const steps = fc.array(fc.nat(12), { maxLength: 200 });
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (names) => {
       const slots = new OwnNameSlots();
       const held = new Map<string, number>();

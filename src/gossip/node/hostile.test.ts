@@ -5,7 +5,7 @@
  */
 import { encode } from "@msgpack/msgpack";
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { silentLog } from "../../lib/log.ts";
 import { MemoryNet } from "../../lib/testing/memory-net.ts";
 import { noMetrics } from "../../lib/metrics.ts";
@@ -231,7 +231,7 @@ test("forged messages affect only the view of other nodes", async () => {
     });
   };
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(swimMessage, { minLength: 1, maxLength: 20 }),
       fc.array(exchange, { maxLength: 2 }),
       async (messages, exchanges) => {

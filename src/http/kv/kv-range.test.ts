@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { testPool } from "../../server/testing/kit.ts";
 import { ensureNode } from "../../state/testing/at-once.ts";
 import { proconsulFeatureTag } from "../../wire/gossip/agent-tags.ts";
@@ -114,13 +114,18 @@ describe("pages at an index, against a copy of the whole list", () => {
   const writes = fc.array(txn, { minLength: 6, maxLength: 20 });
 
   test("are exact while the history is complete", async () => {
-    const property = fc.asyncProperty(writes, writes, query, check);
+    const property = fc.property(writes, writes, query, check);
     await fc.assert(property, { numRuns: 150 });
   });
 
   test("are exact or refused when it has gaps", async () => {
     const steps = fc.array(fc.oneof({ arbitrary: txn, weight: 5 }, loss), { minLength: 6, maxLength: 20 });
-    const property = fc.asyncProperty(steps, steps, query, async (...args) => void (await check(...args)));
+    const property = fc.property(
+      steps,
+      steps,
+      query,
+      async (before, between, one) => void (await check(before, between, one)),
+    );
     await fc.assert(property, { numRuns: 250 });
   });
 });

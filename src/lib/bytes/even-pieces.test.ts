@@ -1,10 +1,10 @@
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { EvenPieces } from "./even-pieces.ts";
 
-test("the pieces depend only on the bytes", () => {
+test("the pieces depend only on the bytes", async () => {
   const chunkLists = fc.array(fc.uint8Array({ maxLength: 20 }));
-  fc.assert(
+  await fc.assert(
     fc.property(chunkLists, fc.integer({ min: 1, max: 8 }), (chunks, size) => {
       const bytes = chunks.flatMap((chunk) => [...chunk]);
       const expected: number[][] = [];

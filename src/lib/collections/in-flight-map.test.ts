@@ -1,10 +1,10 @@
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { InFlightMap } from "./in-flight-map.ts";
 
-test("it behaves like a Map", () => {
+test("it behaves like a Map", async () => {
   const step = fc.tuple(fc.constantFrom("set", "take", "takeAll"), fc.nat(8));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step), (steps) => {
       const map = new InFlightMap<number, object>();
       const model = new Map<number, object>();

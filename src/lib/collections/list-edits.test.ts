@@ -7,8 +7,8 @@ const row = fc.record({ key: fc.nat(12), value: fc.nat(1) });
 const diff = <T extends { key: number }>(before: readonly T[], after: readonly T[]) =>
   completeWork(diffLists(before, after, ({ key }) => String(key)));
 
-test("the edits turn any list into any other, also with duplicate keys and another order", () => {
-  fc.assert(
+test("the edits turn any list into any other, also with duplicate keys and another order", async () => {
+  await fc.assert(
     fc.property(fc.array(row), fc.array(row), fc.array(row), (shared, one, other) => {
       const before = [...shared, ...one, ...shared];
       const after = [...other, ...shared, ...one.slice(1)];
@@ -17,13 +17,13 @@ test("the edits turn any list into any other, also with duplicate keys and anoth
   );
 });
 
-test("between ordered lists, the edits have exactly the changed rows", () => {
+test("between ordered lists, the edits have exactly the changed rows", async () => {
   const ordered = fc
     .uniqueArray(row, { selector: ({ key }) => key })
     .map((rows) => rows.toSorted((a, b) => a.key - b.key));
   const without = <T>(rows: T[], others: T[]) =>
     rows.filter((a) => !others.some((b) => Bun.deepEquals(a, b)));
-  fc.assert(
+  await fc.assert(
     fc.property(ordered, ordered, (before, after) => {
       const edits = diff(before, after);
       expect(edits.added).toEqual(without(after, before));

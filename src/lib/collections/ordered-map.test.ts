@@ -5,8 +5,8 @@ import { OrderedMap } from "./ordered-map.ts";
 
 const key = fc.string({ unit: fc.constantFrom("a", "b", "\u0000", "\ufffe", "\uffff"), maxLength: 4 });
 
-test("a prefix gives the rows whose keys start with it, in order", () => {
-  fc.assert(
+test("a prefix gives the rows whose keys start with it, in order", async () => {
+  await fc.assert(
     fc.property(fc.array(key), key, (keys, prefix) => {
       const map = new OrderedMap<string>();
       for (const one of keys) map.set(one, one);
@@ -46,10 +46,10 @@ test("clones and clones of clones stay independent, whichever is written first",
   expect(values).toEqual([[], [3, 2], [2], [1, 2, 4], [1, 2]]);
 });
 
-test("deleting ranges of a deep tree leaves the other keys, their count and all clones", () => {
+test("deleting ranges of a deep tree leaves the other keys, their count and all clones", async () => {
   const all = Array.from({ length: 3_000 }, (_, at) => String(at)).sort();
   const range = fc.tuple(fc.nat(), fc.nat(1_500), fc.boolean());
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(range), (ranges) => {
       const map = new OrderedMap<string>();
       completeWork(map.load(all, all));
@@ -68,11 +68,11 @@ test("deleting ranges of a deep tree leaves the other keys, their count and all 
   );
 });
 
-test("a read sees each kind of write, in the map and not in its clone", () => {
+test("a read sees each kind of write, in the map and not in its clone", async () => {
   const keys = ["a", "b", "c"];
   const name = fc.constantFrom(...keys);
   const step = fc.tuple(fc.constantFrom("set", "delete", "deleteRange", "load"), name, name);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 12 }), (steps) => {
       const map = new OrderedMap<number>();
       const expectStored = (one: OrderedMap<number>) => {

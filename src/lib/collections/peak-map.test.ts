@@ -9,8 +9,8 @@ const step = fc.oneof(
   fc.record({ kind: fc.constant("drop" as const), value: fc.integer({ min: 0, max: 50 }) }),
 );
 
-test("matches a naive map with a full scan", () => {
-  fc.assert(
+test("matches a naive map with a full scan", async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), fc.array(key, { maxLength: 5 }), (steps, prefixes) => {
       const clever = new PeakMap();
       let plain = new Map<string, number>();

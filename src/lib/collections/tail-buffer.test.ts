@@ -1,9 +1,9 @@
 import { expect, test } from "bun:test";
-import { array, check, integer, property, uint8Array } from "fast-check";
+import { array, assert, integer, property, uint8Array } from "fast-check";
 import { TailBuffer } from "./tail-buffer.ts";
 
-test("a tail keeps the last bytes and counts all", () => {
-  const outcome = check(
+test("a tail keeps the last bytes and counts all", async () => {
+  await assert(
     property(
       array(uint8Array({ maxLength: 20 }), { maxLength: 20 }),
       integer({ min: 1, max: 30 }),
@@ -18,5 +18,4 @@ test("a tail keeps the last bytes and counts all", () => {
     ),
     { numRuns: 50 },
   );
-  expect(outcome.failed).toBe(false);
 });

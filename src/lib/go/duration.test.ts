@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { parseGoDuration, parseGoDurationMs, renderGoDuration, renderGoDurationMs } from "./duration.ts";
 
 describe("parsing", () => {
@@ -44,8 +44,8 @@ describe("formatting", () => {
     expect(renderGoDurationMs(ms)).toBe(text);
   });
 
-  test("formatting and parsing round-trip", () => {
-    fc.assert(
+  test("formatting and parsing round-trip", async () => {
+    await fc.assert(
       fc.property(fc.bigInt({ min: -(2n ** 62n), max: 2n ** 62n }), (ns) => {
         expect(parseGoDuration(renderGoDuration(ns))).toBe(ns);
       }),

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { renderFlagHelp, renderFlagUsage, wrapText } from "./flag-help.ts";
 import { boolFlag, httpSection, intFlag, stringFlag } from "./flag-table.ts";
 
@@ -43,11 +43,11 @@ test("spaces at the end of the last line cost nothing", () => {
   expect(wrapText("Waits for the next one.", 18)).toEqual(["Waits for the next", "one."]);
 });
 
-test("no word is lost and no line too long unless a word is", () => {
+test("no word is lost and no line too long unless a word is", async () => {
   const words = fc.array(fc.string({ unit: fc.constantFrom("a", "b"), minLength: 1, maxLength: 25 }), {
     maxLength: 30,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(words, (some) => {
       const lines = wrapText(some.join(" "), 20);
       expect(lines.join(" ")).toBe(some.join(" "));

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { costOf, GoRegexp, matchCostOf, partsMax } from "./regexp.ts";
 
 function compiled(source: string): GoRegexp {
@@ -116,9 +116,9 @@ describe("hostile patterns", () => {
   );
 });
 
-test("any input either compiles or returns a problem", () => {
+test("any input either compiles or returns a problem", async () => {
   const piece = fc.constantFrom(...Array.from("ab^$.|()[]{}*+?\\-:,012piQEdwPx<>!=😀"));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(piece, { maxLength: 16 }), fc.string({ maxLength: 10 }), (pieces, text) => {
       const regexp = GoRegexp.compile(pieces.join(""));
       if (!("problem" in regexp)) regexp.test(text);

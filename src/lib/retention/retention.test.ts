@@ -1,12 +1,12 @@
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { ManualClock } from "../testing/manual-clock.ts";
 import { Recurrence } from "./recurrence.ts";
 import { Retention } from "./retention.ts";
 
-test("maps share one budget, and release each value once", () => {
+test("maps share one budget, and release each value once", async () => {
   const step = fc.record({ map: fc.nat(1), key: fc.nat(30), bytes: fc.nat(9_000), isDelete: fc.boolean() });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
       const retention = new Retention(40_000);
       const held = new Set<object>();

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { JsonObject } from "../../wire/schema/codec.ts";
 import type { ConfigEntry } from "../../wire/structs/config/entry.ts";
 import { entryFromJson } from "../../wire/structs/config/from-json.ts";
@@ -109,9 +109,9 @@ describe("a discovery chain", () => {
     )
     .map((all) => [http, ...all].map((one) => entryFromJson(one as JsonObject)));
 
-  test("routes requests like the test oracle", () => {
+  test("routes requests like the test oracle", async () => {
     let compiledCount = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(entries, (given) => {
         const expected = followManually(given, "a");
         if (expected === undefined) return expect(() => compile(given, "a")).toThrow(ChainError);

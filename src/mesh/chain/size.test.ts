@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { sizeLimits } from "../../domain/size-limits.ts";
 import type { JsonObject } from "../../wire/schema/codec.ts";
 import { entryFromJson } from "../../wire/structs/config/from-json.ts";
@@ -73,7 +73,7 @@ function measure(entries: readonly JsonObject[], service: string): Record<string
   }
 }
 
-test("the count bounds the chain of every choice of versions, also with entries missing", () => {
+test("the count bounds the chain of every choice of versions, also with entries missing", async () => {
   const name = fc.constantFrom("a", "b", "c");
   const Service = fc.constantFrom("", "a", "b", "B", "c");
   const ServiceSubset = fc.constantFrom("", "", "", "v1", "v2");
@@ -109,7 +109,7 @@ test("the count bounds the chain of every choice of versions, also with entries 
       expect(real["headers"]).toBeLessThanOrEqual(size.chainHeaders);
     }
   });
-  fc.assert(property, { seed: 1, numRuns: 400 });
+  await fc.assert(property, { seed: 1, numRuns: 400 });
   expect(compiledCount).toBeGreaterThan(400);
 });
 

@@ -1,6 +1,6 @@
 import { completeWork } from "../../lib/async/sliced-work.ts";
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { ServiceIntentions, SourceIntention } from "../../wire/structs/config/intentions.ts";
 import { normalizeIntentions } from "../../wire/structs/config/rules/intention-rules.ts";
 import { byPrecedence, decide, decider, describeIntention } from "./decide.ts";
@@ -45,14 +45,14 @@ test.each([
   expect(mayConnect(actions as unknown as Actions, ["web", "db"])).toBe(expected);
 });
 
-test("the most specific intention decides", () => {
+test("the most specific intention decides", async () => {
   const name = fc.constantFrom("a", "b", "*");
   const rows = fc.dictionary(
     fc.tuple(name, name).map((names) => names.join(" => ")),
     fc.constantFrom("allow", "deny"),
   );
   const service = fc.constantFrom("a", "b");
-  fc.assert(
+  await fc.assert(
     fc.property(rows, fc.tuple(service, service), fc.boolean(), (actions, names, byDefault) => {
       const [source, destination] = names;
       const candidates = [`${source} => ${destination}`, `* => ${destination}`, `${source} => *`, "* => *"];

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { majority, reachedByMajority } from "./quorum.ts";
 
 test.each([
@@ -17,8 +17,8 @@ test("no voters yield -Infinity", () => {
   expect(reachedByMajority([])).toBe(-Infinity);
 });
 
-test("reachedByMajority agrees with sorting", () => {
-  fc.assert(
+test("reachedByMajority agrees with sorting", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(20), { minLength: 1, maxLength: 9 }), (values) => {
       const sorted = values.toSorted((a, b) => b - a);
       expect(reachedByMajority(values)).toBe(sorted[values.length >> 1]!);
@@ -26,12 +26,12 @@ test("reachedByMajority agrees with sorting", () => {
   );
 });
 
-test("any two quorums of one configuration overlap", () => {
-  fc.assert(fc.property(fc.integer({ min: 1, max: 50 }), (voters) => majority(voters) * 2 > voters));
+test("any two quorums of one configuration overlap", async () => {
+  await fc.assert(fc.property(fc.integer({ min: 1, max: 50 }), (voters) => majority(voters) * 2 > voters));
 });
 
-test("quorums of configurations that differ by one server overlap", () => {
-  fc.assert(
+test("quorums of configurations that differ by one server overlap", async () => {
+  await fc.assert(
     fc.property(
       fc.integer({ min: 1, max: 50 }),
       (voters) => majority(voters) + majority(voters + 1) > voters + 1,

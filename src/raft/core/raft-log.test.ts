@@ -1,6 +1,6 @@
 /** Tests the log against an array model, with a manually driven disk. */
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { logIndex, term, type LogIndex } from "../../domain/log-index.ts";
 import type { LogWrite } from "./effects.ts";
 import type { Entry } from "./entry.ts";
@@ -97,7 +97,7 @@ function play(model: Model, { kind, size }: Step): void {
   }
 }
 
-test("behaves like an array under any sequence of operations", () => {
+test("behaves like an array under any sequence of operations", async () => {
   const kind = fc.constantFrom(
     "append",
     "append",
@@ -111,7 +111,7 @@ test("behaves like an array under any sequence of operations", () => {
     "restart",
   );
   const steps = fc.array(fc.record({ kind, size: fc.integer({ min: 1, max: 6 }) }), { maxLength: 60 });
-  fc.assert(
+  await fc.assert(
     fc.property(steps, fc.constantFrom(0, 3, 100), (list, windowEntriesMax) => {
       const disk = new TestLog();
       const log = new RaftLog(disk, nothing, { ...defaultRaftOptions, windowEntriesMax });

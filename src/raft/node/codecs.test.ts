@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { joinBytes } from "../../lib/bytes/join-bytes.ts";
 import { Crc64 } from "../../lib/bytes/crc64.ts";
 import { DecodeError } from "../../lib/errors.ts";
@@ -36,8 +36,8 @@ test("Consul's stored entries round-trip byte for byte", () => {
   }
 });
 
-test("arbitrary bytes decode or throw DecodeError", () => {
-  fc.assert(
+test("arbitrary bytes decode or throw DecodeError", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
       for (const decode of [decodeEntry, configurationCodec.decode, decodeChunkInfo]) {
         try {

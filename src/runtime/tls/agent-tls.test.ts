@@ -1,6 +1,6 @@
 /** Tests RPC TLS on real sockets: which peers are accepted, and how rejections are logged. */
 import { afterAll, describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { connect } from "node:net";
@@ -394,7 +394,7 @@ describe("misbehaving clients", () => {
     const rest = fc.array(fc.uint8Array({ minLength: 1, maxLength: 60 }), { maxLength: 4 });
     const course = fc.record({ first, greeting, rest, ends: fc.boolean() });
     await fc.assert(
-      fc.asyncProperty(course, async (one) => {
+      fc.property(course, async (one) => {
         const socket = connect({ host: "127.0.0.1", port: server1.port, allowHalfOpen: true });
         socket.on("error", () => undefined);
         socket.resume();

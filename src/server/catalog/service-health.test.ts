@@ -70,8 +70,8 @@ test.each([
   { namespace: "", peer: "", changesMax: 2 },
   { namespace: "team", peer: "", changesMax: 1_000 },
   { namespace: "", peer: "west", changesMax: 1_000 },
-])("an incremental join equals a full one: %j", ({ namespace, peer, changesMax }) => {
-  fc.assert(
+])("an incremental join equals a full one: %j", async ({ namespace, peer, changesMax }) => {
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 20 }), (steps) => {
       const store = new StateStore(undefined, new ChangeLog({ changesMax, bytesMax: Infinity }));
       const scope = store.in(namespace).peer(peer);

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { NodeService } from "../../wire/definitions/service.ts";
 import { CheckServiceNode, HealthCheck, Node } from "../../wire/structs/catalog.ts";
 import { FederationState } from "../../wire/structs/federation-state.ts";
@@ -68,8 +68,8 @@ test("members of other datacenters are recognized by name", () => {
   expect([remoteServerOf("n1.dc1", "dc1"), remoteServerOf("", "dc1")]).toEqual([undefined, undefined]);
 });
 
-test("packets are reassembled however the stream is fragmented", () => {
-  fc.assert(
+test("packets are reassembled however the stream is fragmented", async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.uint8Array({ maxLength: 300 })),
       fc.integer({ min: 1, max: 700 }),

@@ -87,10 +87,10 @@ describe("a key search", () => {
     expect(pagesOf(store, { prefix: "app/", ...wish }).names).toEqual(found);
   });
 
-  test("matches a brute-force scan for any page size, limits and permissions", () => {
+  test("matches a brute-force scan for any page size, limits and permissions", async () => {
     const letter = fc.constantFrom("a", "b", "/", "é");
     const name = fc.array(letter, { minLength: 1, maxLength: 5 }).map((letters) => letters.join(""));
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.uniqueArray(name, { maxLength: 20 }),
         fc.record({

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { mirrorCommand } from "../../fsm/mirrors/command.ts";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
 import { completeWork, type SlicedWork } from "../../lib/async/sliced-work.ts";
@@ -85,7 +85,7 @@ const action = fc.oneof(
   fc.record({ kind: fc.constantFrom("tick", "plan", "apply", "apply unnoticed", "lose") }),
 );
 
-test("the keys show only states of the source, in order, and converge, whatever happens to proposals", () => {
+test("the keys show only states of the source, in order, and converge, whatever happens to proposals", async () => {
   const property = fc.property(
     fc.nat(3),
     fc.array(action, { maxLength: 40, size: "max" }),
@@ -132,10 +132,10 @@ test("the keys show only states of the source, in order, and converge, whatever 
       expect(driver.text).toBe(render(source));
     },
   );
-  fc.assert(property, { numRuns: 60 });
+  await fc.assert(property, { numRuns: 60 });
 });
 
-test("comparisons and plans that interleave at their pauses show only states of the source (MR17)", () => {
+test("comparisons and plans that interleave at their pauses show only states of the source (MR17)", async () => {
   const stateOf = (index: number): Map<ByteString, SourceEntry> =>
     new Map(
       Array.from({ length: 400 }, (_, at) => at)
@@ -143,7 +143,7 @@ test("comparisons and plans that interleave at their pauses show only states of 
         .map((at) => [key(at), entry(at % 2 === 0 ? index % 2 : 0)]),
     );
   const last = 5;
-  const property = fc.property(fc.infiniteStream(fc.nat(3)), (turns) => {
+  const property = fc.property(fc.iterator(fc.nat(3), { minLength: Infinity }), (turns) => {
     const driver = new Driver(0);
     const reading = (function* (): SlicedWork<void> {
       for (let index = 0; index <= last; index += 1) {
@@ -161,11 +161,11 @@ test("comparisons and plans that interleave at their pauses show only states of 
       }
     })();
     while (reading.next().done !== true || driver.core.pendingCount > 0) {
-      for (let count = turns.next().value; count > 0; count -= 1) writing.next();
+      for (let count = turns.next().value ?? 0; count > 0; count -= 1) writing.next();
     }
     expect(driver.text).toBe(render(stateOf(last)));
   });
-  fc.assert(property, { numRuns: 5 });
+  await fc.assert(property, { numRuns: 5 });
 });
 
 test("keys below nested and repeated exclusions are not counted", () => {

@@ -1,6 +1,6 @@
 /** End-to-end test of one cluster exporting and another importing. */
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { completeWork } from "../../lib/async/sliced-work.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { silentLog } from "../../lib/log.ts";
@@ -159,7 +159,7 @@ const folded = (rows: readonly string[]): readonly string[] =>
 
 test("the imported catalog converges for any history, even across broken streams", async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(fc.tuple(steps, steps), { maxLength: 4 }), async (sessions) => {
+    fc.property(fc.array(fc.tuple(steps, steps), { maxLength: 4 }), async (sessions) => {
       const peered = await openPeered();
       await exportStep(["*"])(peered);
       const refusals: string[] = [];

@@ -1,6 +1,6 @@
 /** Tests the stream protocol with two connected sessions and arbitrary interleavings. */
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { assert as claim, must } from "../../lib/assert.ts";
 import { grpcStatus } from "../../wire/grpc/framing.ts";
 import { GrpcError } from "../../wire/grpc/grpc-error.ts";
@@ -125,8 +125,8 @@ const step = fc.oneof(
   { weight: 1, arbitrary: fc.record({ kind: fc.constant("delete" as const), at: side }) },
 );
 
-test("in any order, each resource is answered once, and a deletion ends both sides", () => {
-  fc.assert(
+test("in any order, each resource is answered once, and a deletion ends both sides", async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
       const world = new World();
       const deleted = new Set<number>();

@@ -19,8 +19,8 @@ const step = fc.oneof(
   fc.record({ kind: fc.constant("node gone" as const), node: name }),
 );
 
-test("the checksByService index matches a full scan", () => {
-  fc.assert(
+test("the checksByService index matches a full scan", async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
       const store = new StateStore();
       for (const [at, one] of steps.entries()) {

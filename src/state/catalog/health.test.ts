@@ -9,11 +9,11 @@ import { instancesAtAddress } from "./reads.ts";
 import { ensureService } from "./services.ts";
 import { listInstances } from "./testing/instances.ts";
 
-test("a lookup by address equals a scan of all instances", () => {
+test("a lookup by address equals a scan of all instances", async () => {
   const addresses = ["", "a", "A", "a\u0000n", "b"];
   const address = fc.constantFrom(...addresses);
   const name = fc.constantFrom("n", "m", "o");
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(name, address, name, address)), (registrations) => {
       const store = new StateStore();
       for (const [at, [node, nodeAddress, ID, Address]] of registrations.entries()) {

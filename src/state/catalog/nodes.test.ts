@@ -296,10 +296,10 @@ const reads: Readonly<
 describe("watches", () => {
   test.each(Object.keys(reads))(
     "a read of %s wakes exactly when its result changes, with a higher index",
-    (name) => {
+    async (name) => {
       const read = reads[name];
       if (read === undefined) throw new Error("the read exists");
-      fc.assert(
+      await fc.assert(
         fc.property(fc.array(change, { minLength: 1, maxLength: 40 }), (changes) => {
           const store = new StateStore();
           changes.forEach((one, at) => {
@@ -321,8 +321,8 @@ describe("watches", () => {
     },
   );
 
-  test("the tables agree with each other after any history", () => {
-    fc.assert(
+  test("the tables agree with each other after any history", async () => {
+    await fc.assert(
       fc.property(fc.array(change, { maxLength: 60 }), (changes) => {
         const store = new StateStore();
         changes.forEach((one, at) => apply(store, at + 1, one));

@@ -162,8 +162,8 @@ function applied(rows: Rows, changed: TopicRow): void {
 const sorted = (rows: Rows): unknown => [...rows].sort(([a], [b]) => (a < b ? -1 : 1));
 
 describe("subscribers of a topic", () => {
-  test("see every state of the topic, from any starting index", () => {
-    fc.assert(
+  test("see every state of the topic, from any starting index", async () => {
+    await fc.assert(
       fc.property(fc.array(op, { minLength: 1, maxLength: 30 }), fc.nat(30), (ops, startAt) => {
         const store = new StateStore();
         const states = [topics.map((topic) => rowsOf(store, topic))];
@@ -193,10 +193,10 @@ describe("subscribers of a topic", () => {
     { kind: "folder", prefix: "a/" },
     { kind: "folder", prefix: "" },
     { kind: "locks" },
-  ])("see the current rows of $kind $prefix, from any starting index", (topic) => {
+  ])("see the current rows of $kind $prefix, from any starting index", async (topic) => {
     const lines = (store: StateStore): Rows =>
       new Map(completeWork(topicRows(store, topic)).map((row) => [row.key, lineOf(row)]));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(op, { minLength: 1, maxLength: 30 }), fc.nat(30), (ops, startAt) => {
         const store = new StateStore();
         const start = Math.min(startAt, ops.length);

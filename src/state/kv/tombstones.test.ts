@@ -14,7 +14,7 @@ const set = (store: StateStore, index: number, key: string): void =>
   void kvSet(store, index, DirEntry.make({ Key: key as ByteString, Flags: BigInt(index) }));
 const indexOf = (store: StateStore, prefix: string): number => listingOf(store, prefix).index;
 
-test("the index of a listing never decreases, and rises when the listing changes", () => {
+test("the index of a listing never decreases, and rises when the listing changes", async () => {
   const key = fc.string({ unit: fc.constantFrom("a", "b"), minLength: 1, maxLength: 3 });
   const op = fc.tuple(fc.constantFrom("set", "set", "delete", "tree", "reap"), key, fc.nat(3));
   const prefixes = ["", "a", "b", "aa", "ab", "aab", "aba"];
@@ -33,7 +33,7 @@ test("the index of a listing never decreases, and rises when the listing changes
       }
     }
   };
-  fc.assert(fc.property(fc.array(op, { maxLength: 30, size: "max" }), holds), { numRuns: 300 });
+  await fc.assert(fc.property(fc.array(op, { maxLength: 30, size: "max" }), holds), { numRuns: 300 });
 });
 
 test.each([

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { completeWork } from "../../lib/async/sliced-work.ts";
 import { PreparedQuery, ServiceQuery } from "../../wire/structs/prepared-query.ts";
 import { Session } from "../../wire/sessions/structs.ts";
@@ -98,9 +98,9 @@ describe("names", () => {
     expect(preparedQueryResolve(storeWith({ name: "web" }), "we", "")).toBeUndefined();
   });
 
-  test("the longest template match agrees with a full scan", () => {
+  test("the longest template match agrees with a full scan", async () => {
     const name = fc.stringMatching(/^[ab-]{0,5}$/);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uniqueArray(name, { maxLength: 8 }), name, (prefixes, request) => {
         fc.pre(request !== "");
         const templates = storeWith(...prefixes.map((prefix) => ({ name: prefix, template: true })));
@@ -308,9 +308,9 @@ describe("templates", () => {
   });
 });
 
-test("the longest template wins, as a search through all of them says", () => {
+test("the longest template wins, as a search through all of them says", async () => {
   const word = fc.string({ unit: fc.constantFrom("a", "b", "-"), maxLength: 5 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uniqueArray(word, { maxLength: 12 }), word, (names, tail) => {
       const store = storeWith(...names.map((name) => ({ name, template: true })));
       const wanted = `a${tail}`;

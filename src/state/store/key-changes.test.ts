@@ -2,9 +2,9 @@ import { expect, test } from "bun:test";
 import * as fc from "fast-check";
 import { KeyChanges } from "./key-changes.ts";
 
-test("each key has one change, from its first `before` to its last `after`, in any order of writes", () => {
+test("each key has one change, from its first `before` to its last `after`, in any order of writes", async () => {
   const keys = fc.array(fc.string({ unit: fc.constantFrom("a", "b"), maxLength: 3 }));
-  fc.assert(
+  await fc.assert(
     fc.property(keys, keys, (first, rest) => {
       const written = [...new Set(first.toSorted()), ...rest];
       const changes = new KeyChanges<{ before: number; after: number }>();

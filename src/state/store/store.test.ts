@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { replaceState } from "../testing/replace-state.ts";
 import type { Cloneable } from "./slot.ts";
 import { keySeparator, Table } from "./table.ts";
@@ -59,9 +59,9 @@ const reads: readonly (readonly [(scope: Scope) => unknown, (all: readonly Pet[]
   [(scope) => pets.find(scope, "byChip", "a"), (all) => all.find(({ chip }) => chip === "a")],
 ];
 
-test("a table's reads match its rows, and wake exactly when their result changes", () => {
+test("a table's reads match its rows, and wake exactly when their result changes", async () => {
   const identities = (result: unknown): unknown[] => [result].flat();
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(write, { maxLength: 40 }), (writes) => {
       const store = new StateStore();
       for (const [at, { pet: row, peer, isDelete, isUndone }] of writes.entries()) {

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { WatchRegistry, WatchSet } from "./watch.ts";
 
 function watched(registry: WatchRegistry, set: WatchSet): { fired: number } & Disposable {
@@ -39,9 +39,9 @@ test("replacing the state wakes everyone", () => {
   expect(watch.fired).toBe(1);
 });
 
-test("exactly the prefixes of a changed key wake, as a naive scan says", () => {
+test("exactly the prefixes of a changed key wake, as a naive scan says", async () => {
   const key = fc.string({ unit: fc.constantFrom("a", "b", "/"), maxLength: 6 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(key, { maxLength: 12 }), fc.array(key, { maxLength: 4 }), (prefixes, changed) => {
       const registry = new WatchRegistry();
       const watches = prefixes.map((prefix) => {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { utf8ByteString, type ByteString } from "../../lib/bytes/byte-string.ts";
 import { HealthCheck, Node } from "../../wire/structs/catalog.ts";
 import { DirEntry, type KvOp } from "../../wire/kv/structs.ts";
@@ -108,8 +108,8 @@ function expectSame(store: StateStore, model: KvModel): void {
   expect(kvs.scanIndex(store, "bySession").size).toBe(held);
 }
 
-test("any transactions agree with a plain map, and wake exactly the readers they concern", () => {
-  fc.assert(
+test("any transactions agree with a plain map, and wake exactly the readers they concern", async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.array(operation, { minLength: 1, maxLength: 4 }), { maxLength: 12 }),
       (transactions) => {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { parseAddress, renderAddress, type Route } from "./address.ts";
 
 /** Normalizes a path as a browser does. */
@@ -50,8 +50,8 @@ describe("URLs", () => {
   );
   const wellFormed = name.filter((text) => text.isWellFormed());
 
-  test("round-trip any name through browser normalization", () => {
-    fc.assert(
+  test("round-trip any name through browser normalization", async () => {
+    await fc.assert(
       fc.property(wellFormed, wellFormed, wellFormed, (service, node, id) => {
         const route: Route = { page: "instanceTab", service, node, id, tab: "metadata" };
         const address = { datacenter: "dc1", route };
@@ -60,9 +60,9 @@ describe("URLs", () => {
     );
   });
 
-  test("round-trip any key and folder through browser normalization", () => {
+  test("round-trip any key and folder through browser normalization", async () => {
     const key = fc.array(wellFormed, { minLength: 1 }).map((parts) => parts.join("/"));
-    fc.assert(
+    await fc.assert(
       fc.property(key, (path) => {
         const routes: readonly Route[] = [
           { page: "key", key: path },

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { RowHeights } from "./row-heights.ts";
 
 test("row offsets follow the measured heights", () => {
@@ -14,9 +14,9 @@ test("row offsets follow the measured heights", () => {
   expect([heights.startOf(0), heights.indexAt(3)]).toEqual([0, 0]);
 });
 
-test("offsets equal the sum of the heights, in any measuring order", () => {
+test("offsets equal the sum of the heights, in any measuring order", async () => {
   const measures = fc.array(fc.tuple(fc.nat(19), fc.integer({ min: 1, max: 99 })));
-  fc.assert(
+  await fc.assert(
     fc.property(measures, (all) => {
       const heights = new RowHeights(10);
       heights.resize(20);

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { DecodeError } from "../../lib/errors.ts";
 import { decodeMessage } from "./decode.ts";
 import { encodeMessage } from "./encode.ts";
@@ -157,9 +157,9 @@ describe("names", () => {
   });
 });
 
-test("arbitrary bytes decode or throw DecodeError", () => {
+test("arbitrary bytes decode or throw DecodeError", async () => {
   const header = Uint8Array.of(0, 1, 1, 0, 0, 1, 0, 1, 0, 1, 0, 2);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), fc.boolean(), (tail, hasHeader) => {
       const bytes = hasHeader ? Uint8Array.from([...header, ...tail]) : tail;
       try {

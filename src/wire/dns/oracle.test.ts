@@ -1,7 +1,7 @@
 /** Differential test of our codec against the dns-packet library. */
 import { describe, expect, test } from "bun:test";
 import { decode, encode, type Answer, type DecodedPacket, type Packet } from "dns-packet";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { unreachable } from "../../lib/assert.ts";
 import { decodeMessage } from "./decode.ts";
 import { encodeMessage } from "./encode.ts";
@@ -167,8 +167,8 @@ function normalize(packet: Packet | DecodedPacket): unknown {
 }
 
 describe("dns-packet", () => {
-  test("decodes our messages, compressed or not", () => {
-    fc.assert(
+  test("decodes our messages, compressed or not", async () => {
+    await fc.assert(
       fc.property(message, fc.boolean(), (local, compress) => {
         const read = decode(Buffer.from(encodeMessage(local, { compress })));
         expect(normalize(read)).toEqual(normalize(toPacket(local)));
@@ -177,8 +177,8 @@ describe("dns-packet", () => {
     );
   });
 
-  test("encodes messages that we decode", () => {
-    fc.assert(
+  test("encodes messages that we decode", async () => {
+    await fc.assert(
       fc.property(message, (local) => {
         expect(decodeMessage(encode(toPacket(local)))).toEqual(local);
       }),
@@ -186,12 +186,12 @@ describe("dns-packet", () => {
     );
   });
 
-  test("decodes our TXT records, including multi-string ones", () => {
-    fc.assert(
+  test("decodes our TXT records, including multi-string ones", async () => {
+    const [base] = await fc.sample(message, { numRuns: 1, seed: 1 });
+    if (base === undefined) throw new Error("no sample");
+    await fc.assert(
       fc.property(fc.string({ unit: "grapheme", maxLength: 400 }), (text) => {
         const local: DnsRecord = { name: "n.node.consul.", ttl: 0, data: { kind: "TXT", text } };
-        const base = fc.sample(message, { numRuns: 1, seed: 1 })[0];
-        if (base === undefined) return;
         const bytes = encodeMessage({ ...base, answers: [local] }, { compress: true });
         const [answer] = decode(Buffer.from(bytes)).answers ?? [];
         const strings = answer?.type === "TXT" ? [answer.data].flat() : [];

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { CheckServiceNode, HealthCheck, Node } from "../structs/catalog.ts";
 import { NodeService } from "../definitions/service.ts";
 import { compileFilter } from "./compile.ts";
@@ -117,8 +117,8 @@ const likely = fc
   .tuple(fc.constantFrom(...selectors), fc.constantFrom(...operators), fc.string())
   .map(([selector, operator, value]) => `${selector} ${operator} \`${value}\``);
 
-test("arbitrary input yields a predicate or a FilterError", () => {
-  fc.assert(
+test("arbitrary input yields a predicate or a FilterError", async () => {
+  await fc.assert(
     fc.property(fc.oneof(likely, fc.string()), (text) => {
       try {
         expect(typeof compileFilter(text, CheckServiceNode)(row)).toBe("boolean");

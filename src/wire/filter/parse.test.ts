@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { FilterError } from "./filter-error.ts";
 import { parseFilter } from "./parse.ts";
 
@@ -116,8 +116,8 @@ const soup = fc
   .array(fc.constantFrom(...words, "contains", "matches", "==", "!=", "0", "-", "x\\"))
   .map((parts) => parts.join(""));
 
-test("arbitrary input yields an expression or a FilterError", () => {
-  fc.assert(
+test("arbitrary input yields an expression or a FilterError", async () => {
+  await fc.assert(
     fc.property(fc.oneof(soup, fc.string({ unit: "binary" })), (text) => {
       try {
         expect(parseFilter(text)).toHaveProperty("kind");

@@ -1,6 +1,6 @@
 /** Tests the memberlist codec against captured traffic in both directions, and against malformed input. */
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { must } from "../../lib/assert.ts";
 import { systemAead, systemNonces } from "../../runtime/aead.ts";
 import { encodeMessage } from "./bodies.ts";
@@ -483,8 +483,8 @@ describe("malformed input", () => {
   test.each([
     { name: "random", source: fc.uint8Array({ maxLength: 400 }) },
     { name: "mutated", source: mutated },
-  ])("$name bytes yield messages or counted drops, in packets and streams", ({ source }) => {
-    fc.assert(
+  ])("$name bytes yield messages or counted drops, in packets and streams", async ({ source }) => {
+    await fc.assert(
       fc.property(source, fc.constantFrom(...keys), (bytes, security) => {
         const { messages, drops } = new PacketCodec(() => security).decode(bytes);
         expect(messages.length + drops.length).toBeGreaterThanOrEqual(bytes[0] === 7 ? 0 : 1);

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { DecodeError } from "../../lib/errors.ts";
 import { crc32 } from "../../lib/bytes/crc32.ts";
 import { seededRng } from "../../lib/rng.ts";
@@ -44,9 +44,9 @@ describe("LZW test vectors", () => {
   });
 });
 
-test("data round-trips through a reused encoder", () => {
+test("data round-trips through a reused encoder", async () => {
   const encoder = new LzwEncoder();
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.nat(3), { maxLength: 20_000 }), (values) => {
       const plain = Uint8Array.from(values);
       expect(Buffer.from(lzwDecode(encoder.encode(plain), limit))).toEqual(Buffer.from(plain));
@@ -64,8 +64,8 @@ test("a reused encoder is unaffected by any number of earlier calls", () => {
   }
 });
 
-test("incompressible data of any length fits the output buffer", () => {
-  fc.assert(
+test("incompressible data of any length fits the output buffer", async () => {
+  await fc.assert(
     fc.property(fc.nat(12_000), fc.integer(), (length, seed) => {
       let x = seed;
       const plain = Uint8Array.from({ length }, () => (x = Math.imul(x, 1_664_525) + 1_013_904_223) >>> 24);
@@ -116,8 +116,8 @@ test("rejects output beyond the limit before allocating it", () => {
   expect(lzwDecode(bomb, 500_000).length).toBe(500_000);
 });
 
-test("random bytes throw nothing but DecodeError", () => {
-  fc.assert(
+test("random bytes throw nothing but DecodeError", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => {
       try {
         expect(lzwDecode(bytes, 10_000).length).toBeLessThanOrEqual(10_000);

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { DecodeError } from "../../lib/errors.ts";
 import { PacketCodec } from "./packet-codec.ts";
 import { serfCodec, type EncodableSerfMessage } from "./serf-codec.ts";
@@ -212,7 +212,7 @@ function onlyDecodeErrors(decode: () => unknown): void {
   }
 }
 
-test("malformed input yields a value or a DecodeError", () => {
+test("malformed input yields a value or a DecodeError", async () => {
   const mutated = fc
     .tuple(fc.constantFrom(...samples), fc.nat(), fc.nat(255), fc.nat())
     .map(([sample, at, value, length]) => {
@@ -220,7 +220,7 @@ test("malformed input yields a value or a DecodeError", () => {
       bytes[at % bytes.length] = value;
       return bytes.subarray(0, length % (bytes.length + 1));
     });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(fc.uint8Array({ maxLength: 200 }), mutated), (bytes) => {
       onlyDecodeErrors(() => serfCodec.decode(bytes));
       onlyDecodeErrors(() => serfCodec.decodeTags(bytes));

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { DecodeError } from "../../lib/errors.ts";
 import { AuthorityRewriter, headerBlockBytesMax } from "./authority-rewriter.ts";
 
@@ -102,8 +102,8 @@ test.each([
   expect(() => rewritten(frames)).toThrow(message);
 });
 
-test("any header block is rewritten or rejected with a DecodeError", () => {
-  fc.assert(
+test("any header block is rewritten or rejected with a DecodeError", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 40 }), fc.nat(255), (payload, flags) => {
       try {
         rewritten([frame({ type: headers, flags, id: 1 }, payload)]);

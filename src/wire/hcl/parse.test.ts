@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { HclError } from "./hcl-error.ts";
 import { parseHcl } from "./parse.ts";
 
@@ -74,7 +74,7 @@ describe("errors include their position", () => {
     expect(() => parseHcl(text)).toThrow(message);
   });
 
-  test("arbitrary input is parsed or rejected, and never hangs", () => {
+  test("arbitrary input is parsed or rejected, and never hangs", async () => {
     const bit = fc.constantFrom(
       "{",
       "}",
@@ -99,7 +99,7 @@ describe("errors include their position", () => {
       "-",
       ".",
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.oneof(bit, fc.string()), { maxLength: 30 }), (bits) => {
         try {
           parseHcl(bits.join(""));

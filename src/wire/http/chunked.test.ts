@@ -1,13 +1,13 @@
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { ChunkedDecoder } from "./chunked.ts";
 import { HttpSyntaxError } from "./syntax-error.ts";
 
 const latin1 = (text: string): Uint8Array => Uint8Array.from(text, (unit) => unit.charCodeAt(0));
 
-test("decodes a body with any chunk and packet boundaries, and stops at its end", () => {
+test("decodes a body with any chunk and packet boundaries, and stops at its end", async () => {
   const chunks = fc.array(fc.uint8Array({ minLength: 1, maxLength: 40 }), { maxLength: 6 });
-  fc.assert(
+  await fc.assert(
     fc.property(chunks, fc.array(fc.integer({ min: 1, max: 30 }), { minLength: 1 }), (parts, cuts) => {
       let text = "";
       for (const part of parts) text += `${part.length.toString(16)}\r\n${String.fromCharCode(...part)}\r\n`;
@@ -25,8 +25,8 @@ test("decodes a body with any chunk and packet boundaries, and stops at its end"
   );
 });
 
-test("arbitrary input is consumed or throws HttpSyntaxError", () => {
-  fc.assert(
+test("arbitrary input is consumed or throws HttpSyntaxError", async () => {
+  await fc.assert(
     fc.property(fc.string({ unit: fc.constantFrom("\r", "\n", "0", "1", "a", ";", ":", " ") }), (text) => {
       try {
         expect(new ChunkedDecoder().push(latin1(text), [])).toBeLessThanOrEqual(text.length);

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { RequestHeadParser } from "./request-head.ts";
 import { HttpSyntaxError } from "./syntax-error.ts";
 
@@ -45,10 +45,10 @@ test.each(["GET /a b HTTP/1.1", "GET /a HTTP/1.11", "GET /a HTTP/1x1", "x\nGET /
   },
 );
 
-test("mutated heads are parsed or throw HttpSyntaxError", () => {
+test("mutated heads are parsed or throw HttpSyntaxError", async () => {
   const good = "PUT /v1/kv/a%20b?dc=x HTTP/1.1\r\nHost: x\r\nContent-Length: 12\r\nConnection: close, te";
   const latin1 = fc.integer({ min: 0, max: 255 }).map((code) => String.fromCharCode(code));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(fc.nat(good.length), latin1), { maxLength: 4 }), (edits) => {
       let text = good;
       for (const [at, unit] of edits) text = text.slice(0, at) + unit + text.slice(at + 1);

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { decode as oracleDecode, encode as oracleEncode } from "@msgpack/msgpack";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { DecodeError } from "../../lib/errors.ts";
 import { decodeMsgpack, encodeMsgpack } from "../schema/codec.ts";
 import { any } from "../schema/collections.ts";
@@ -42,8 +42,8 @@ test("bytes and strings share the raw format; only bytes accept bin", () => {
   expect(hex(decodeMsgpack(bytes, Buffer.from("c4020102", "hex")) ?? new Uint8Array())).toBe("0102");
 });
 
-test("strings, floats and 64-bit integers round-trip, and an independent decoder agrees", () => {
-  fc.assert(
+test("strings, floats and 64-bit integers round-trip, and an independent decoder agrees", async () => {
+  await fc.assert(
     fc.property(
       fc.string({ unit: "grapheme" }),
       fc.double({ noNaN: true }),
@@ -61,8 +61,8 @@ test("strings, floats and 64-bit integers round-trip, and an independent decoder
   );
 });
 
-test("schemaless values from an independent encoder decode correctly", () => {
-  fc.assert(
+test("schemaless values from an independent encoder decode correctly", async () => {
+  await fc.assert(
     fc.property(fc.jsonValue(), (value) => {
       const read = decodeMsgpack(any, oracleEncode(value));
       expect(JSON.parse(any.json(read))).toEqual(JSON.parse(JSON.stringify(value)) as never);
@@ -70,8 +70,8 @@ test("schemaless values from an independent encoder decode correctly", () => {
   );
 });
 
-test("arbitrary bytes yield a value or a DecodeError, when skipped or decoded", () => {
-  fc.assert(
+test("arbitrary bytes yield a value or a DecodeError, when skipped or decoded", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), (input) => {
       for (const read of [
         () => new MsgpackReader(input).skip(),
@@ -119,10 +119,10 @@ test("a collection that claims more elements than the input holds fails immediat
   expect(() => decodeMsgpack(any, Buffer.from("91".repeat(100), "hex"))).toThrow(/more elements/);
 });
 
-test("writers that share buffers never overwrite each other's output", () => {
+test("writers that share buffers never overwrite each other's output", async () => {
   const size = fc.oneof(fc.nat(40), fc.nat(5_000), fc.constantFrom(65_536, 70_000));
   const step = fc.record({ writer: fc.nat(5), size: fc.option(size), fill: fc.nat(255) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 20, maxLength: 60 }), (steps) => {
       const writers = [0, 0, 0, 0, 3_000, 70_000].map((capacity) => ({
         writer: new MsgpackWriter(capacity),

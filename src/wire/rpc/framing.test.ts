@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { DecodeError } from "../../lib/errors.ts";
 import { MsgpackReader } from "../msgpack/reader.ts";
 import { MsgpackWriter } from "../msgpack/writer.ts";
@@ -116,9 +116,9 @@ const value: fc.Arbitrary<readonly number[]> = fc.letrec<Nested>((tie) => ({
 })).value;
 
 describe("the end of a pair", () => {
-  test("is found with any chunking", () => {
+  test("is found with any chunking", async () => {
     const pairs = fc.array(fc.tuple(value, value), { minLength: 1, maxLength: 5 });
-    fc.assert(
+    await fc.assert(
       fc.property(pairs, fc.integer({ min: 1, max: 90 }), (list, cut) => {
         const bytes = list.map(([head, body]) => Uint8Array.from([...head, ...body]));
         for (const one of bytes) {
@@ -187,8 +187,8 @@ describe("the end of a pair", () => {
     expect(reader.take()?.buffer.byteLength).toBe(2);
   });
 
-  test("arbitrary input throws nothing but DecodeError", () => {
-    fc.assert(
+  test("arbitrary input throws nothing but DecodeError", async () => {
+    await fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 50 }), { maxLength: 10 }), (chunks) => {
         const reader = new PairReader(200);
         try {

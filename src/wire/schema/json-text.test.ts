@@ -5,8 +5,8 @@ import { list } from "./collections.ts";
 import { quoteJsonList } from "./json-text.ts";
 import { byteStr } from "./scalars.ts";
 
-test("quoteJsonList matches quoting each key separately", () => {
-  fc.assert(
+test("quoteJsonList matches quoting each key separately", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.string({ unit: "binary" })), fc.array(fc.string()), (odd, plain) => {
       for (const texts of [odd, plain]) {
         const keys = texts.map(utf8ByteString);

@@ -25,8 +25,8 @@ const text = fc
   .tuple(fc.string({ unit, maxLength: 4 }), fc.constantFrom(1, 16, 17, 3_000))
   .map(([part, times]) => part.repeat(times));
 
-test("strings, raw text and literals are written as `quoteJson` renders them", () => {
-  fc.assert(
+test("strings, raw text and literals are written as `quoteJson` renders them", async () => {
+  await fc.assert(
     fc.property(fc.array(text), (texts) => {
       const quoted = texts.map(quoteJson);
       const wanted = `[${quoted.join()}]`;
@@ -59,10 +59,10 @@ test("a rendering leaves nothing in an enclosing or a later one, even if it fail
   ).toBe('[{"a":"","b":"x"},{"a":"","b":"y"}]');
 });
 
-test("pretty text is indented as by `JSON.stringify`, at once and in parts", () => {
+test("pretty text is indented as by `JSON.stringify`, at once and in parts", async () => {
   const punctuated = fc.string({ unit: fc.oneof(unit, fc.constantFrom("[", "]", "{", "}", ",", ":")) });
   const values = fc.array(fc.oneof(fc.jsonValue(), text, fc.dictionary(punctuated, punctuated)));
-  fc.assert(
+  await fc.assert(
     fc.property(values, fc.integer({ min: 1, max: 20 }), (value, partBytes) => {
       const [compact, indented] = [Buffer.from(JSON.stringify(value)), JSON.stringify(value, null, 4)];
       expect(jsonText(writePretty, compact)).toBe(`${indented}\n`);

@@ -1,6 +1,6 @@
 import { messageOf } from "../../lib/errors.ts";
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { jsonProblem, parseFirstJson, parseJsonText } from "./parse-json.ts";
 
 function failureOf(read: () => unknown): string {
@@ -42,11 +42,11 @@ test.each([
   expect(failureOf(() => parseJsonText(text))).toBe(problem);
 });
 
-test("reports an error exactly when JSON.parse does", () => {
+test("reports an error exactly when JSON.parse does", async () => {
   const pieces = fc.array(
     fc.constantFrom("{", "}", "[", "]", ",", ":", '"', "a", "1", "-", ".", "e", "\\", "true", " "),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.oneof(
         fc.json(),

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { createHash } from "node:crypto";
 import { gzipSync } from "node:zlib";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { archiveTools } from "../../client/operator/archive-tools.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { joinBytes } from "../../lib/bytes/join-bytes.ts";
@@ -36,7 +36,7 @@ async function filesOf(tar: Uint8Array): Promise<readonly (readonly [string, rea
 describe("tar", () => {
   test("round-trips files of any size", async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(fc.uint8Array({ maxLength: 1600 }), { maxLength: 4 }), async (bodies) => {
+      fc.property(fc.array(fc.uint8Array({ maxLength: 1600 }), { maxLength: 4 }), async (bodies) => {
         const files = bodies.map((bytes, at) => ({ name: `file-${at}`, bytes }));
         expect(await filesOf(writeTar(files, 1_700_000_000))).toEqual(
           files.map(({ name, bytes }) => [name, [...bytes]]),
@@ -72,7 +72,7 @@ describe("tar", () => {
 
   test("random input terminates with an error or no files", async () => {
     await fc.assert(
-      fc.asyncProperty(fc.uint8Array({ maxLength: 2000 }), async (data) => {
+      fc.property(fc.uint8Array({ maxLength: 2000 }), async (data) => {
         const outcome = await filesOf(data).catch((error: unknown) => error);
         expect(Array.isArray(outcome) || outcome instanceof DecodeError).toBe(true);
       }),
@@ -174,7 +174,7 @@ describe("archives", () => {
 
   test("never yield corrupted data after a bit flip", async () => {
     await fc.assert(
-      fc.asyncProperty(fc.nat(full.length - 1), fc.integer({ min: 1, max: 255 }), async (at, mask) => {
+      fc.property(fc.nat(full.length - 1), fc.integer({ min: 1, max: 255 }), async (at, mask) => {
         const damaged = full.slice();
         damaged[at] = (damaged[at] ?? 0) ^ mask;
         const outcome = await readFullArchive(archiveTools, damaged).catch((error: unknown) => error);

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { createServer, type AddressInfo } from "node:net";
 import { connect } from "node:tls";
 import { readClientHello } from "./client-hello.ts";
@@ -47,12 +47,12 @@ test("detects an incomplete ClientHello, in one record or several", () => {
   expect(readClientHello(Uint8Array.from(records))).toEqual({ kind: "whole", serverName: name });
 });
 
-test("never throws on arbitrary input", () => {
+test("never throws on arbitrary input", async () => {
   expect(readClientHello(new TextEncoder().encode("PRI * HTTP/2.0"))).toEqual({
     kind: "whole",
     serverName: "",
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 300 }), fc.nat(named.length), (noise, at) => {
       const broken = Uint8Array.from(named);
       broken.set(noise.subarray(0, Math.max(0, named.length - at)), at);

@@ -2,7 +2,7 @@
 import { describe, expect, test } from "bun:test";
 import { AsnConvert } from "@peculiar/asn1-schema";
 import { Extensions } from "@peculiar/asn1-x509";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { parseCidr, parseIp } from "../../lib/ip.ts";
 import { checkIssued } from "./check-issued.ts";
 import { encodeExtensions, type ExtensionSpec } from "./extensions.ts";
@@ -13,8 +13,8 @@ import { readIssuer, type IssuerInfo } from "./read-certificate.ts";
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString("hex");
 
 describe("PEM", () => {
-  test("round-trips any bytes, ignoring surrounding text", () => {
-    fc.assert(
+  test("round-trips any bytes, ignoring surrounding text", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => {
         const text = `before\n${encodePem({ label: "CERTIFICATE", bytes })}after`;
         expect(decodePem(text)).toEqual({ label: "CERTIFICATE", bytes });
@@ -164,8 +164,8 @@ describe("checkIssued", () => {
   });
 });
 
-test("arbitrary bytes are rejected as a malformed certificate", () => {
-  fc.assert(
+test("arbitrary bytes are rejected as a malformed certificate", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
       expect(() => readIssuer(bytes)).toThrow("x509: malformed certificate");
     }),

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { monotonicMs } from "../../lib/clock.ts";
 import { encodeFrame, FrameDecoder, frameFlag, frameHeaderBytes, frameType, goAwayReason } from "./frame.ts";
 import { defaultYamuxOptions, type YamuxOptions } from "./options.ts";
@@ -279,7 +279,7 @@ describe("protocol violations", () => {
     expect(server.takeEvents()).toEqual([{ kind: "opened", streamId: 1 }]);
   });
 
-  test("arbitrary input at worst fails the session", () => {
+  test("arbitrary input at worst fails the session", async () => {
     const header = fc
       .record({
         type: fc.nat(4),
@@ -289,7 +289,7 @@ describe("protocol violations", () => {
       })
       .map((one) => encodeFrame(one));
     const input = fc.array(fc.oneof(header, fc.uint8Array({ maxLength: 30 })), { maxLength: 40 });
-    fc.assert(
+    await fc.assert(
       fc.property(input, fc.nat(50), (parts, cut) => {
         const server = session("acceptor", { backlogMax: 3, peerStreamsMax: 5 });
         const bytes = concat(parts);
@@ -307,9 +307,9 @@ describe("protocol violations", () => {
   });
 });
 
-test("all written data arrives with any chunking", () => {
+test("all written data arrives with any chunking", async () => {
   const writes = fc.array(fc.tuple(fc.nat(3), fc.nat(200_000)), { maxLength: 12 });
-  fc.assert(
+  await fc.assert(
     fc.property(writes, fc.integer({ min: 1, max: 70_000 }), (list, cut) => {
       const [client, server] = [session("dialler"), session("acceptor")];
       const ids = [0, 1, 2, 3].map(() => client.open(start));

@@ -1,5 +1,5 @@
 /** Random config entries for a few services, so that the entries interact. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { JsonObject } from "../../../src/wire/schema/codec.ts";
 
 export const services = ["a", "b", "c", "d"] as const;
@@ -20,15 +20,14 @@ const splitter = fc
   .tuple(
     service,
     fc.constantFrom([100], [50, 50], [90, 10], [1, 2, 97]),
-    fc.infiniteStream(fc.tuple(leg, headers)),
+    fc.array(fc.tuple(leg, headers), { minLength: 3, maxLength: 3 }),
   )
   .map(([Name, weights, legs]) => ({
     Kind: "service-splitter",
     Name,
-    Splits: weights.map((Weight) => {
-      const [to, changes] = legs.next().value;
-      return { Weight, ...to, ...changes };
-    }),
+    Splits: legs
+      .slice(0, weights.length)
+      .map(([to, changes], at) => ({ Weight: weights[at] ?? 0, ...to, ...changes })),
   }));
 
 const match = fc.constantFrom(

@@ -8,7 +8,7 @@
  * splitters. Exits 1 on any other difference.
  */
 import { isDeepStrictEqual } from "node:util";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { startAgent } from "../../harness/agent-process.ts";
 import { program } from "../../harness/program.ts";
 import type { JsonObject } from "../../../src/wire/schema/codec.ts";
@@ -49,7 +49,7 @@ await using theirs = await startAgent([peer]);
 const agents = [ours.httpUrl, theirs.httpUrl] as const;
 const proxyDefaults: JsonObject = { Kind: "proxy-defaults", Name: "global", Config: { protocol: "http" } };
 const first = { entry: proxyDefaults as Write["entry"], isGone: false };
-const all = [first, ...fc.sample(write, { numRuns: count, seed })];
+const all = [first, ...(await fc.sample(write, { numRuns: count, seed }))];
 let chainCount = 0;
 let refusedCount = 0;
 for (const [at, one] of all.entries()) {

@@ -5,7 +5,8 @@
  * and auth methods and the CA keep settings that need no outside service.
  */
 import { generateKeyPairSync } from "node:crypto";
-import fc from "fast-check";
+import { Random } from "fast-check";
+import { xorshift128plus } from "pure-rand/generator/xorshift128plus";
 import type { Rng } from "../../../src/lib/rng.ts";
 import type { JsonObject, JsonValue } from "../../../src/wire/schema/codec.ts";
 import { configKinds } from "../../../src/wire/structs/config/entry.ts";
@@ -261,7 +262,8 @@ export class Writes {
       const Name = this.#name("service");
       const makers: readonly (() => JsonValue | undefined)[] = [
         () => randomChange(values.rng)[2],
-        () => fc.sample(chainWrite, { seed: values.rng.below(2 ** 31), numRuns: 1 })[0]?.entry,
+        () =>
+          chainWrite.generate(new Random(xorshift128plus(values.rng.below(2 ** 31))), undefined).value.entry,
         () => ({ Kind: "terminating-gateway", Name, Services: [{ Name: this.#name("service") }] }),
         () => undefined,
       ];

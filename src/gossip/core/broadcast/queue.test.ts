@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { BroadcastQueue } from "./queue.ts";
 
 const bytes = (label: string, length = label.length): Uint8Array =>
@@ -128,7 +128,7 @@ class PlainQueue {
   }
 }
 
-test("produces the same packets as the reference model", () => {
+test("produces the same packets as the reference model", async () => {
   const command = fc.oneof(
     fc.record({
       kind: fc.constant("add" as const),
@@ -141,7 +141,7 @@ test("produces the same packets as the reference model", () => {
       limit: fc.nat(4),
     }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(command, { maxLength: 400, size: "max" }), (commands) => {
       const queue = new BroadcastQueue();
       const plain = new PlainQueue();

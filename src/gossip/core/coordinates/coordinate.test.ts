@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { seededRng } from "../../../lib/rng.ts";
 import { distanceSeconds } from "../../../domain/round-trip.ts";
 import { CoordinateClient } from "./client.ts";
@@ -80,7 +80,7 @@ test("the latency filter suppresses one outlier in three samples", () => {
   expect(late.coordinate).toEqual(calm.coordinate);
 });
 
-test("the coordinate stays valid for arbitrary peer coordinates", () => {
+test("the coordinate stays valid for arbitrary peer coordinates", async () => {
   const any = fc.double({ noNaN: false });
   const coordinate = fc.record({
     Vec: fc.array(any, { minLength: 8, maxLength: 8 }),
@@ -88,7 +88,7 @@ test("the coordinate stays valid for arbitrary peer coordinates", () => {
     Adjustment: any,
     Height: any,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(fc.tuple(coordinate, fc.double({ min: 0, max: 10 })), { maxLength: 20 }),
       (updates) => {

@@ -1,6 +1,6 @@
 /** Tests the clauses of protocol reference, gossip-serf. Each group names its section. */
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { monotonicMs } from "../../../lib/clock.ts";
 import { serfCodec, type EncodableSerfMessage } from "../../../wire/gossip/serf-codec.ts";
 import { lamportMax } from "./lamport-time.ts";
@@ -451,7 +451,7 @@ describe("packets", () => {
   });
 });
 
-test("hostile messages never throw and break nothing", () => {
+test("hostile messages never throw and break nothing", async () => {
   const { pool, a, b } = pair();
   const text = fc.constantFrom("a", "b", "c", "_serf_conflict", "");
   const time = fc.oneof(fc.nat(2_000), fc.constant(lamportMax));
@@ -487,7 +487,7 @@ test("hostile messages never throw and break nothing", () => {
       }),
     }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(fc.oneof(message, fc.uint8Array({ maxLength: 30 })), { maxLength: 30 }),
       (messages) => {

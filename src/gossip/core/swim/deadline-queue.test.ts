@@ -1,10 +1,10 @@
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { monotonicMs, type MonotonicMs } from "../../../lib/clock.ts";
 import { DeadlineQueue } from "./deadline-queue.ts";
 
-test("yields deadlines in sorted order and skips stale ones", () => {
-  fc.assert(
+test("yields deadlines in sorted order and skips stale ones", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.record({ at: fc.nat(50), stale: fc.boolean() }), { maxLength: 60 }), (plans) => {
       const queue = new DeadlineQueue<{ readonly at: number; readonly stale: boolean }>(
         (plan, atMs) => !plan.stale && atMs === monotonicMs(plan.at),

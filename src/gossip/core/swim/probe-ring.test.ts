@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { seededRng } from "../../../lib/rng.ts";
 import { ProbeRing } from "./probe-ring.ts";
 
@@ -14,8 +14,8 @@ test("SWIM 4.3: each round visits every node once, in a new order", () => {
   expect(new Set(rounds.map((round) => round.join())).size).toBe(4);
 });
 
-test("SWIM 4.3: no node waits longer than 2n − 1 probes", () => {
-  fc.assert(
+test("SWIM 4.3: no node waits longer than 2n − 1 probes", async () => {
+  await fc.assert(
     fc.property(fc.integer(), fc.integer({ min: 1, max: 20 }), (seed, n) => {
       const ring = new ProbeRing<number>(seededRng(seed));
       for (let i = 0; i < n; i += 1) ring.add(i);
@@ -64,8 +64,8 @@ test("inserts a new node at a random position", () => {
   }
 });
 
-test("pick returns up to count distinct matching items", () => {
-  fc.assert(
+test("pick returns up to count distinct matching items", async () => {
+  await fc.assert(
     fc.property(fc.integer(), fc.nat(30), fc.nat(6), (seed, n, count) => {
       const ring = new ProbeRing<number>(seededRng(seed));
       for (let i = 0; i < n; i += 1) ring.add(i);

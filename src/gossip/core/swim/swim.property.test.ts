@@ -1,6 +1,6 @@
 /** Property tests over arbitrary messages and timing. `TestNode` checks the invariants after each step. */
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { GossipMessage, NodeState } from "../../../wire/gossip/messages.ts";
 import { retransmitLimit } from "../scaling.ts";
 import type { SwimEffects, SwimInput } from "./effects.ts";
@@ -104,8 +104,8 @@ function run(turns: readonly { input: SwimInput; ms: number }[], leaveAfter: num
 
 const turns = fc.array(turn, { maxLength: 40 });
 
-test("invariants hold, packets fit, and each request is reported once", () => {
-  fc.assert(
+test("invariants hold, packets fit, and each request is reported once", async () => {
+  await fc.assert(
     fc.property(turns, fc.nat(60), (plan, leaveAfter) => {
       const { effects } = run(plan, leaveAfter);
       for (const { messages, crc } of effects.flatMap(({ datagrams }) => datagrams)) {
@@ -122,8 +122,8 @@ test("invariants hold, packets fit, and each request is reported once", () => {
   );
 });
 
-test("join and leave notifications alternate for each node", () => {
-  fc.assert(
+test("join and leave notifications alternate for each node", async () => {
+  await fc.assert(
     fc.property(turns, fc.nat(60), (plan, leaveAfter) => {
       const { node } = run(plan, leaveAfter);
       const present = new Set<string>();
@@ -145,8 +145,8 @@ test("join and leave notifications alternate for each node", () => {
   );
 });
 
-test("the same inputs at the same times give the same effects", () => {
-  fc.assert(
+test("the same inputs at the same times give the same effects", async () => {
+  await fc.assert(
     fc.property(turns, (plan) => {
       expect(run(plan, 20).effects).toEqual(run(plan, 20).effects);
     }),
@@ -154,8 +154,8 @@ test("the same inputs at the same times give the same effects", () => {
   );
 });
 
-test("no broadcast exceeds the retransmit limit", () => {
-  fc.assert(
+test("no broadcast exceeds the retransmit limit", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(400), { maxLength: 60 }), (waits) => {
       const node = new TestNode("a", { options: { nodesMax: 1_000, probeIntervalMs: 3_600_000 } });
       const effects: SwimEffects[] = [];

@@ -1,6 +1,6 @@
 /** Compares the generated RBAC rules with a naive, ordered evaluation of the intentions. */
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { PeeringTrustBundle } from "../../../wire/peering/structs.ts";
 import type { InboundIntention } from "../../proxy-state.ts";
 import { messagesIn, memberOf, textOf } from "../escape-hatch.ts";
@@ -200,8 +200,8 @@ const requests = ["web", "web-v2", "web.v2", "api", "other"].flatMap((source) =>
 );
 const someIntentions = fc.array(someIntention, { maxLength: 4 });
 
-test("a request is allowed if the first intention that matches its source allows it", () => {
-  fc.assert(
+test("a request is allowed if the first intention that matches its source allows it", async () => {
+  await fc.assert(
     fc.property(someIntentions, fc.boolean(), origin, (intentions, isAllowedByDefault, from) => {
       const filter = requestRbac({ intentions, isAllowedByDefault, trustDomain, peers }, providers);
       const wrong = requests
@@ -213,8 +213,8 @@ test("a request is allowed if the first intention that matches its source allows
   );
 });
 
-test("a connection is allowed if the first intention that matches its source allows all requests", () => {
-  fc.assert(
+test("a connection is allowed if the first intention that matches its source allows all requests", async () => {
+  await fc.assert(
     fc.property(someIntentions, fc.boolean(), origin, (intentions, isAllowedByDefault, { peer }) => {
       const filter = connectionRbac({ intentions, isAllowedByDefault, trustDomain, peers });
       const wrong = requests

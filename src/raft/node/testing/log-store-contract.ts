@@ -1,6 +1,6 @@
 /** Contract tests that run against every log store, including the in-memory one. */
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { logIndex, term, type LogIndex } from "../../../domain/log-index.ts";
 import { entryType, type Entry } from "../../core/entry.ts";
 import type { LogChange, LogCommit, LogStore } from "../log-store.ts";
@@ -231,7 +231,7 @@ class Model {
 
 async function anySequence(makeFixture: MakeFixture): Promise<void> {
   const commits = fc.array(fc.array(step, { minLength: 1, maxLength: 4 }), { maxLength: 6 });
-  const holds = fc.asyncProperty(commits, async (all) => {
+  const holds = fc.property(commits, async (all) => {
     await using fixture = await makeFixture();
     let store = await fixture.open();
     const model = new Model();

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { DecodeError } from "../../../lib/errors.ts";
 import { logIndex, term } from "../../../domain/log-index.ts";
 import { serverId } from "../../core/entry.ts";
@@ -150,8 +150,8 @@ const requests: fc.Arbitrary<RaftRequest> = fc.oneof(
 );
 
 describe("any message", () => {
-  test("round-trips under any fragmentation", () => {
-    fc.assert(
+  test("round-trips under any fragmentation", async () => {
+    await fc.assert(
       fc.property(
         fc.array(requests, { minLength: 1, maxLength: 4 }),
         fc.integer({ min: 1, max: 40 }),
@@ -177,8 +177,8 @@ describe("any message", () => {
     );
   });
 
-  test("throws DecodeError if truncated", () => {
-    fc.assert(
+  test("throws DecodeError if truncated", async () => {
+    await fc.assert(
       fc.property(requests, (message) => {
         const body = encodeRequest(message).subarray(1);
         for (let end = 0; end < body.length; end += 1) {
@@ -190,9 +190,9 @@ describe("any message", () => {
   });
 });
 
-test("arbitrary bytes decode or throw DecodeError, and the scanner agrees with the reader", () => {
+test("arbitrary bytes decode or throw DecodeError, and the scanner agrees with the reader", async () => {
   const kinds = ["appendEntries", "requestVote", "installSnapshot", "timeoutNow", "requestPreVote"] as const;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 80 }), fc.constantFrom(...kinds), (bytes, kind) => {
       for (const read of [
         () => decodeRequest(kind, bytes),

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { silentLog } from "../../../lib/log.ts";
 import { parseHostPort, type Connection } from "../../../lib/net.ts";
 import { systemNet } from "../../../runtime/net/system-net.ts";
@@ -436,7 +436,7 @@ test("arbitrary bytes get a response or close the connection", async () => {
   const echo = new Echo();
   using _ = server.transport.serve(echo);
   await fc.assert(
-    fc.asyncProperty(fc.uint8Array({ minLength: 1, maxLength: 60 }), async (bytes) => {
+    fc.property(fc.uint8Array({ minLength: 1, maxLength: 60 }), async (bytes) => {
       const peer = await rawPeer(server, [1, ...bytes]);
       // Closing this half makes the server finish in every case.
       peer.connection.end();

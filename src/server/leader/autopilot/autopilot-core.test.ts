@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { monotonicMs, wallMs } from "../../../lib/clock.ts";
 import { recordCases } from "../../../lib/testing/recorded.ts";
 import type { ConsensusServer } from "../../../ports/consensus.ts";
@@ -181,8 +181,8 @@ describe("the view", () => {
     expect(second.voters).toEqual(["d", "a", "b", "c"]);
   });
 
-  test("failure tolerance is the number of healthy voters above quorum", () => {
-    fc.assert(
+  test("failure tolerance is the number of healthy voters above quorum", async () => {
+    await fc.assert(
       fc.property(fc.array(fc.boolean(), { minLength: 1, maxLength: 9 }), (alive) => {
         const ids = alive.map((_, at) => `s${at}`);
         const view = nextView(
@@ -285,9 +285,9 @@ describe("dead servers", () => {
     });
   }
 
-  test("are never removed beyond a minority or below MinQuorum", () => {
+  test("are never removed beyond a minority or below MinQuorum", async () => {
     const count = fc.integer({ min: 1, max: 9 });
-    fc.assert(
+    await fc.assert(
       fc.property(count, count, fc.nat(9), (voters, dead, minQuorum) => {
         const removed = [...kinds(voters, Math.min(dead, voters), minQuorum)].filter((kind) => kind === "r");
         expect(removed.length).toBeLessThanOrEqual(Math.floor((voters - 1) / 2));

@@ -1,6 +1,6 @@
 /** Runs autopilot's pure functions against a model of the Raft configuration. */
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { must } from "../../../lib/assert.ts";
 import { monotonicMs, wallMs } from "../../../lib/clock.ts";
 import type { AutopilotStateReply } from "../../../wire/structs/operator-state.ts";
@@ -325,7 +325,7 @@ describe("upgrade migration", () => {
   });
 });
 
-test("any cluster converges under faults, and no demotion costs the quorum", () => {
+test("any cluster converges under faults, and no demotion costs the quorum", async () => {
   const server = fc.record({
     zone: fc.constantFrom(..."aabbccdurx".split("")),
     build: fc.constantFrom("1", "2", "2", "?"),
@@ -340,7 +340,7 @@ test("any cluster converges under faults, and no demotion costs the quorum", () 
     upgradeVersionTag: fc.constantFrom("", "build"),
     minQuorum: fc.constantFrom(0, 0, 5),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(server, { maxLength: 9 }), fc.array(fault), settings, (servers, faults, chosen) => {
       const model = new Model({ ...zones, ...chosen }, "a");
       for (const [at, { zone, build, voter }] of servers.entries()) {

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { ServiceSummary } from "../../../client/catalog/rows.ts";
 import type { Change } from "../../../client/watch/follow.ts";
 import { services } from "./health.ts";
@@ -33,11 +33,11 @@ test("changes are applied in sort order", () => {
   expect(shown(apply(rows, [change("delete", "a"), change("delete", "gone")]))).toEqual(["m 1", "z 1"]);
 });
 
-test("applying a batch equals applying its changes one by one", () => {
+test("applying a batch equals applying its changes one by one", async () => {
   const changes = fc.array(
     fc.record({ isPut: fc.boolean(), key: fc.constantFrom("a", "b", "c", "d", "e"), count: fc.nat(9) }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(changes, changes, (before, after) => {
       const made = (given: typeof before): readonly Change[] =>
         given.map(({ isPut, key, count }) => change(isPut ? "put" : "delete", key, count));

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   toEditorContent,
   encodeEditorContent,
@@ -30,8 +30,8 @@ describe("edit state of a key", () => {
   });
 });
 
-test("any value round-trips through the editor in every format", () => {
-  fc.assert(
+test("any value round-trips through the editor in every format", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60 }), (value) => {
       const begun = toEditorContent(value);
       expect(encodeEditorContent(begun)).toEqual(value);
@@ -78,9 +78,9 @@ describe("three-way merge", () => {
     expect(merge("abc", "aXc", "aYc")).toBe("a <<<<<<< mine X ======= Y >>>>>>> theirs c");
   });
 
-  test("takes a one-sided edit unchanged", () => {
+  test("takes a one-sided edit unchanged", async () => {
     const lines = fc.array(fc.constantFrom("a", "b", "c"), { maxLength: 12 }).map((all) => all.join("\n"));
-    fc.assert(
+    await fc.assert(
       fc.property(lines, lines, (base, other) => {
         expect(mergeTexts({ base, mine: other, theirs: base }, names)).toEqual({
           text: other,

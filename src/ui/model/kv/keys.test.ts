@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { foldBase64, parseHex, renderHex, renderHexTable } from "../bytes.ts";
 import { formatJson } from "./format-json.ts";
 import { markHits, searchWords } from "./marks.ts";
@@ -51,20 +51,20 @@ test("the tree lists the children of open folders, and placeholders for unloaded
   expect(rows[3]?.restCount).toBe(5);
 });
 
-test("hex round-trips to the same bytes", () => {
-  fc.assert(fc.property(fc.uint8Array(), (bytes) => expect(parseHex(renderHex(bytes))).toEqual(bytes)));
+test("hex round-trips to the same bytes", async () => {
+  await fc.assert(fc.property(fc.uint8Array(), (bytes) => expect(parseHex(renderHex(bytes))).toEqual(bytes)));
   expect(parseHex("0")).toBeUndefined();
   expect(parseHex("0g")).toBeUndefined();
   expect(renderHexTable(Uint8Array.of(0x41, 0, 0xff))).toBe(`00000000  41 00 ff${" ".repeat(39)}  A..`);
   expect(foldBase64("a".repeat(80))).toBe(`${"a".repeat(76)}\naaaa`);
 });
 
-test("formatting JSON changes only whitespace", () => {
+test("formatting JSON changes only whitespace", async () => {
   expect(formatJson('{"b":[1.0,{}],"b":9007199254740993 , "a\\"[":[ ]}\n')).toBe(
     '{\n  "b": [\n    1.0,\n    {}\n  ],\n  "b": 9007199254740993,\n  "a\\"[": []\n}\n',
   );
   expect(formatJson("{")).toBeUndefined();
-  fc.assert(
+  await fc.assert(
     fc.property(fc.json(), (text) => {
       const formatted = formatJson(text) ?? "";
       expect(formatted).toBe(JSON.stringify(JSON.parse(text), null, 2));

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { toPair, type KvPair } from "../../../client/kv/kv.ts";
 import { rejection } from "../../../lib/testing/rejection.ts";
 import type { KvEntry } from "../../../client/kv/import.ts";
@@ -178,7 +178,7 @@ describe("files", () => {
     ["YAML", renderYamlFile],
   ])("%s round-trips byte for byte", async (_, render) => {
     await fc.assert(
-      fc.asyncProperty(fc.array(anyEntry, { maxLength: 4 }), async (entries) => {
+      fc.property(fc.array(anyEntry, { maxLength: 4 }), async (entries) => {
         expect(await readKeyFile(bytes(await render(entries.map(pairOf))))).toEqual(entries);
       }),
     );

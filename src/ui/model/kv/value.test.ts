@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { bytesOfText } from "./text-bytes.ts";
 import { formOf, syntaxOf, type TextForm } from "./value.ts";
 
@@ -16,16 +16,16 @@ function edited(value: string, edit: (text: string) => string): string {
   return new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytesOfText(edit(form.text), form));
 }
 
-test("a value shown as text round-trips to the same bytes", () => {
+test("a value shown as text round-trips to the same bytes", async () => {
   const pieces = fc.constantFrom("\r\n", "\n", "\r", "a", "\ufeff", "🐢", "é", "\t", "\u2028");
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(pieces, { maxLength: 30 }), (parts) => {
       const value = encoder.encode(parts.join(""));
       const form = textOf(value);
       expect(bytesOfText(form.text, form)).toEqual(value);
     }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 40 }), (value) => {
       const form = formOf(value);
       if (form.kind === "text") expect(bytesOfText(form.text, form)).toEqual(value);

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { layOut, nextInDirection, type Edge } from "./layout.ts";
 
 const edgesOf = (text: string): Edge[] => text.split(" ").map(([from = "", to = ""]) => ({ from, to }));
@@ -38,9 +38,9 @@ test("a mesh full of cycles is not stretched into a line", () => {
   expect(layOut(ids, edges).columnCount).toBeLessThanOrEqual(8);
 });
 
-test("any graph gets distinct cells within the grid, whatever the order of the input", () => {
+test("any graph gets distinct cells within the grid, whatever the order of the input", async () => {
   const id = fc.nat(60).map(String);
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.uniqueArray(id, { size: "medium" }),
       fc.array(fc.record({ from: id, to: id }), { size: "medium" }),
