@@ -1,6 +1,7 @@
 import type { KvCodec, Parser } from "./types.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { isSameValue } from "../../lib/collections/same-value.ts";
+import { linkToStored, toTree } from "./json-tree.ts";
 import { keepUnseen } from "./json-update.ts";
 import { ConsulError } from "../errors.ts";
 
@@ -35,44 +36,55 @@ export const bytesCodec: KvCodec<Uint8Array> = {
   decode: (bytes) => bytes,
 };
 
+/** A stored value that an update may change, also in place. */
+interface Edit<T> {
+  readonly value: T;
+  readonly encode: (changed: T) => Uint8Array;
+}
+
 /** A codec whose values may lack parts of the stored bytes. */
 export interface LossyCodec<T> extends KvCodec<T> {
-  /** Encodes a changed value with those parts. Throws if it cannot keep them. */
-  encodeChange?(value: T, stored: Uint8Array): Uint8Array;
+  /** The result encodes a changed value with those parts, and throws if it cannot keep them. */
+  edit?(stored: Uint8Array): Edit<T>;
 }
 
 export function jsonCodec<T>(parser: Parser<T> = (value) => value as T): LossyCodec<T> {
-  const textOf = (value: T): string => decoder.decode(codec.encode(value));
-  const reread = (text: string): string => textOf(codec.decode(encoder.encode(text)));
+  const parse = (value: unknown): T => (typeof parser === "function" ? parser(value) : parser.parse(value));
+  const reread = (text: string): unknown => parseJson(jsonOf(parse(parseJson(text))));
 
-  const codec: LossyCodec<T> = {
-    encodeChange: (value, bytes) => {
-      const [stored, wanted] = [strictDecoder.decode(bytes).replace(/^\uFEFF/u, ""), textOf(value)];
-      const seen = reread(stored);
-      const merged = seen === stored ? wanted : mergeOrThrow({ stored, seen, wanted });
-      // A field that the parser reads under another name would undo the change.
-      const isFaithful =
-        merged === wanted || isSameValue(parseJson(reread(merged)), parseJson(reread(wanted)));
-      if (isFaithful) return encoder.encode(merged);
-      return encoder.encode(mergeOrThrow({ stored, seen: JSON.stringify(parseJson(stored)), wanted }));
+  return {
+    edit: (bytes) => {
+      const text = decoder.decode(bytes);
+      const parsed = parseJson(text);
+      // Each tree is built before the next step can change its objects.
+      const stored = toTree(parsed, text);
+      const value = parse(parsed);
+      const seen = toTree(value, jsonOf(value));
+      linkToStored(seen, stored);
+
+      const encode = (changed: T): Uint8Array => {
+        // Throws for invalid UTF-8, which the update would corrupt.
+        strictDecoder.decode(bytes);
+        const wanted = toTree(changed, jsonOf(changed));
+        const merged = keepUnseen({ stored, seen, wanted }, "all");
+        // A field that the parser reads under another name would undo the change.
+        const isFaithful = merged === wanted.source || isSameValue(reread(merged), reread(wanted.source));
+        return encoder.encode(isFaithful ? merged : keepUnseen({ stored, seen, wanted }, "digits"));
+      };
+      return { value, encode };
     },
     encode: (value) => {
       const text = JSON.stringify(value) as string | undefined;
       if (text === undefined) throw new TypeError(`a value of type ${typeof value} has no JSON form`);
       return encoder.encode(text);
     },
-    decode: (bytes) => {
-      const value = parseJson(decoder.decode(bytes));
-      return typeof parser === "function" ? parser(value) : parser.parse(value);
-    },
+    decode: (bytes) => parse(parseJson(decoder.decode(bytes))),
   };
-  return codec;
 }
 
-function mergeOrThrow(versions: Parameters<typeof keepUnseen>[0]): string {
-  const merged = keepUnseen(versions);
-  if (merged !== undefined) return merged;
-  throw new Error("the update would drop digits or unknown fields from the elements of an array");
+/** Accepts a parser's result that cannot be stored as it is. */
+function jsonOf(value: unknown): string {
+  return JSON.stringify(value ?? null, (_, one: unknown) => (typeof one === "bigint" ? String(one) : one));
 }
 
 function parseJson(text: string): unknown {
@@ -85,11 +97,17 @@ function parseJson(text: string): unknown {
   }
 }
 
-/** Encodes the new value of a stored key. Throws `INVALID_VALUE` if that would lose a part of the old one. */
-export function encodeChange<T>(codec: LossyCodec<T>, value: T, { Key, Value }: Stored): Uint8Array {
-  // A value that cannot be encoded is the caller's error.
-  const encoded = codec.encode(value);
-  return orInvalid(Key, () => codec.encodeChange?.(value, Value)) ?? encoded;
+/** Throws `INVALID_VALUE`. So does the result's `encode`, if the new value would lose a part of the stored one. */
+export function editValue<T>(codec: LossyCodec<T>, pair: Stored): Edit<T> {
+  const edit = orInvalid(pair.Key, () => codec.edit?.(pair.Value));
+  return {
+    value: edit === undefined ? decodeValue(codec, pair) : edit.value,
+    encode: (changed) => {
+      // A value that cannot be encoded is the caller's error.
+      const encoded = codec.encode(changed);
+      return orInvalid(pair.Key, () => edit?.encode(changed)) ?? encoded;
+    },
+  };
 }
 
 /** Throws `INVALID_VALUE`. */

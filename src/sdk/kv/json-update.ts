@@ -2,132 +2,133 @@
  * Keeps the parts of a JSON document that its reader could not see: digits beyond the precision of a number, and
  * fields that a parser has dropped.
  *
- * Documents are handled in a tagged form, in which a number is the string `n` + its source, and each string and field
- * name begins with `s`. `JSON.parse` and `JSON.stringify` then lose nothing.
+ * Such a part follows its owner: the key, the same JavaScript object, or an unchanged copy. A changed copy looks like
+ * a new object, so it gets no dropped field, and an update that may lose one this way fails.
  */
-import { getOrCreate } from "../../lib/collections/get-or-create.ts";
+import { joinJson, walk, type JsonNode } from "./json-tree.ts";
 
-type Tagged = string | boolean | null | readonly Tagged[] | Fields;
-interface Fields {
-  readonly [name: string]: Tagged;
+interface Versions {
+  readonly stored: JsonNode;
+  /** The parser's result, linked to `stored`. */
+  readonly seen: JsonNode;
+  /** The caller's result. */
+  readonly wanted: JsonNode;
 }
 
-/** One place of a document: in the store, as the caller saw it, and as the caller wants it. */
-interface Versions<T> {
-  readonly stored: T;
-  readonly seen: T;
-  readonly wanted: T;
+function refuse(part: string): never {
+  throw new Error(`the update may lose ${part}: change their object in place instead of a copy`);
 }
 
-const stringOrNumber = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/gu;
+/** Returns the JSON of `wanted` with those parts. Throws if their owner is uncertain. */
+export function keepUnseen(roots: Versions, keeps: "all" | "digits"): string {
+  const before = walk(roots.seen);
+  const byObject = Map.groupBy(before, ({ object }) => object);
+  const sameObject = ({ object }: JsonNode): JsonNode | undefined => {
+    const found = object && byObject.get(object);
+    return found?.length === 1 ? found[0] : undefined;
+  };
+  const survivors = new Set(walk(roots.wanted).map(sameObject));
+  const hasDropped = ({ dropped = [] }: JsonNode): boolean => keeps === "all" && dropped.length > 0;
+  const kept = new Set<JsonNode | undefined>();
+  const added: JsonNode[] = [];
 
-/**
- * Returns `wanted` with those parts of `stored`, or `undefined` if it is ambiguous to which element of an array they
- * belong. Takes valid JSON.
- */
-export function keepUnseen({ stored, seen, wanted }: Versions<string>): string | undefined {
-  const merged = merge({ stored: tag(stored), seen: tag(seen), wanted: tag(wanted) });
-  return merged === undefined ? undefined : untag(merged);
-}
+  /** `place` is the seen value of the same name, or an equal element. `isOwned` says that its parent is certain. */
+  const render = (wanted: JsonNode, place: JsonNode | undefined, isOwned: boolean): string => {
+    const isRoot = wanted === roots.wanted;
+    const own = sameObject(wanted);
+    const seen =
+      own ?? (place?.kind === wanted.kind && (isRoot || !survivors.has(place)) ? place : undefined);
+    const isEqual = seen?.text === wanted.text;
+    if (wanted.kind === "scalar") return renderScalar(wanted, isEqual ? seen.stored : undefined);
 
-function tag(text: string): Tagged {
-  const tagged = text.replace(stringOrNumber, (token) =>
-    token.startsWith('"') ? `"s${token.slice(1)}` : `"n${token}"`,
-  );
-  return JSON.parse(tagged) as Tagged;
-}
+    const isCertain = own !== undefined || (isOwned && (isRoot || isEqual || wanted.kind === "list"));
+    if (seen === undefined) added.push(wanted);
+    else if (isCertain) kept.add(seen);
+    return renderChildren(wanted, seen, isCertain);
+  };
 
-function untag(value: Tagged): string {
-  return JSON.stringify(value).replace(stringOrNumber, (token) =>
-    token.startsWith('"s') ? `"${token.slice(2)}` : token.slice(2, -1),
-  );
-}
+  const renderScalar = (wanted: JsonNode, stored: JsonNode | undefined): string => {
+    if (stored?.text === wanted.source) kept.add(stored);
+    else added.push(wanted);
+    return stored?.text === wanted.source ? stored.source : wanted.source;
+  };
 
-const isList = (value: Tagged): value is readonly Tagged[] => Array.isArray(value);
-const isFields = (value: Tagged): value is Fields =>
-  typeof value === "object" && value !== null && !isList(value);
-
-/** Returns the source of a number, or `undefined` for another value. */
-function sourceOf(value: Tagged): string | undefined {
-  return typeof value === "string" && value.startsWith("n") ? value.slice(1) : undefined;
-}
-
-function merge({ stored, seen, wanted }: Versions<Tagged>): Tagged | undefined {
-  if (isFields(stored) && isFields(seen) && isFields(wanted)) return mergeFields({ stored, seen, wanted });
-  if (isList(stored) && isList(seen) && isList(wanted) && stored.length === seen.length) {
-    return mergeElements({ stored, seen, wanted });
-  }
-  const source = sourceOf(stored);
-  const isUntouched =
-    source !== undefined && wanted === seen && untag(wanted) === JSON.stringify(Number(source));
-  return isUntouched ? stored : wanted;
-}
-
-function mergeFields({ stored, seen, wanted }: Versions<Fields>): Fields | undefined {
-  const merged: Record<string, Tagged> = {};
-  for (const name of new Set([...Object.keys(stored), ...Object.keys(wanted)])) {
-    const [before, shown, after] = [stored[name], seen[name], wanted[name]];
-    if (after === undefined) {
-      if (before !== undefined && shown === undefined) merged[name] = before;
-      continue;
+  const renderChildren = (wanted: JsonNode, seen: JsonNode | undefined, isCertain: boolean): string => {
+    if (isCertain && seen?.stored !== undefined && isOpaque(seen) && seen.text === wanted.text) {
+      for (const node of [...walk(seen), ...walk(seen.stored)]) kept.add(node);
+      return seen.stored.source;
     }
-    const value =
-      before === undefined || shown === undefined
-        ? after
-        : merge({ stored: before, seen: shown, wanted: after });
-    if (value === undefined) return undefined;
-    merged[name] = value;
+    const dropped = seen !== undefined && hasDropped(seen) ? seen.dropped : undefined;
+    if (dropped === "unknown") throw new Error("the parser drops fields of elements that it also converts");
+    if (dropped !== undefined && !isCertain) refuse("fields that the parser drops");
+
+    const places = seen?.kind === "list" ? matchEqual({ seen, wanted }, survivors) : seen?.children;
+    const entries = new Map(dropped?.map(([name, node]) => [name, node.source]));
+    for (const [name, child] of wanted.children) {
+      entries.set(name, render(child, places?.get(name), isCertain));
+    }
+    return joinJson(wanted.kind, inStoredOrder(entries, seen?.stored));
+  };
+
+  const json = render(roots.wanted, roots.seen, true);
+
+  // A value that is gone may live on in a new one.
+  if (
+    added.some(({ kind }) => kind === "object") &&
+    before.some((node) => hasDropped(node) && !kept.has(node))
+  ) {
+    refuse("fields that the parser drops");
   }
-  return merged;
+  const written = new Set(added.map(({ source }) => source));
+  if (walk(roots.stored).some((node) => !kept.has(node) && written.has(node.text) && isRounded(node))) {
+    refuse("the digits of large numbers");
+  }
+  return json;
 }
 
-/** Matches an unchanged element wherever it has moved, and a changed one if no other has changed or moved there. */
-function mergeElements({ stored, seen, wanted }: Versions<readonly Tagged[]>): readonly Tagged[] | undefined {
-  const mergeFrom = (at: number, after: Tagged): Tagged | undefined =>
-    merge({ stored: stored[at] ?? null, seen: seen[at] ?? null, wanted: after });
-  const unmatched = new Map<string, number[]>();
-  for (let at = seen.length - 1; at >= 0; at -= 1) {
-    getOrCreate(unmatched, JSON.stringify(seen[at]), () => []).push(at);
-  }
+function inStoredOrder(
+  entries: ReadonlyMap<string, string>,
+  stored: JsonNode | undefined,
+): [string, string][] {
+  const names = new Set([...(stored?.children.keys() ?? []), ...entries.keys()]);
+  return [...names].filter((name) => entries.has(name)).map((name) => [name, entries.get(name) ?? ""]);
+}
 
-  const origins = wanted.map((one) => unmatched.get(JSON.stringify(one))?.pop());
-  const [left, added] = [
-    [...unmatched.values()].flat(),
-    origins.flatMap((from, at) => (from === undefined ? at : [])),
-  ];
-  const [changed] = added;
-  if (changed !== undefined && added.length === 1 && left.length === 1 && left[0] === changed) {
-    origins[changed] = changed;
-  } else {
-    // An element that is gone may live on in a changed one, or in a kept one that looked the same.
-    const keptBy = new Map(origins.map((from, at) => [JSON.stringify(wanted[at]), from]));
-    const mayLiveOn = (at: number): boolean => {
-      const twin = keptBy.get(JSON.stringify(seen[at]));
-      if (twin !== undefined) return JSON.stringify(stored[twin]) !== JSON.stringify(stored[at]);
-      return added.length > 0 && hasUnseen(stored[at] ?? null, seen[at] ?? null);
-    };
-    if (left.some(mayLiveOn)) return undefined;
-  }
-
-  const merged = origins.map((from, at) =>
-    from === undefined ? wanted[at] : mergeFrom(from, wanted[at] ?? null),
+/** Reports whether a list has all stored elements, but cannot tell which is which. */
+function isOpaque({ children, stored }: JsonNode): boolean {
+  return (
+    children.size === stored?.children.size &&
+    [...children.values()].some(({ dropped }) => dropped === "unknown")
   );
-  return merged.every((one) => one !== undefined) ? merged : undefined;
 }
 
-/** Reports whether a dropped field or a rounded number makes `seen` differ from `stored`. */
-function hasUnseen(stored: Tagged | undefined, seen: Tagged | undefined): boolean {
-  if (stored === undefined || seen === undefined) return stored !== undefined;
-  if (isList(stored) && isList(seen)) return stored.some((one, at) => hasUnseen(one, seen[at]));
-  if (isFields(stored) && isFields(seen)) {
-    return Object.entries(stored).some(([name, one]) => hasUnseen(one, seen[name]));
+/** Matches equal elements in their order, unless they differ in the store and their number has changed. */
+function matchEqual(
+  { seen, wanted }: Omit<Versions, "stored">,
+  survivors: ReadonlySet<JsonNode | undefined>,
+): Map<string, JsonNode> {
+  const elements = [...seen.children.values()];
+  // Beside an object that the caller has passed on, an equal one is new.
+  const isCopied = !elements.some((node) => survivors.has(node));
+  const candidates = Map.groupBy(
+    elements.filter(({ kind }) => isCopied || kind === "scalar"),
+    ({ text }) => text,
+  );
+
+  const places = new Map<string, JsonNode>();
+  for (const [text, group] of Map.groupBy(wanted.children, ([, node]) => node.text)) {
+    const found = candidates.get(text) ?? [];
+    const isUniform = new Set(found.map(({ stored }) => stored?.source)).size === 1;
+    const mayResize = isUniform && (found.length > group.length || found[0]?.kind === "scalar");
+    if (found.length !== group.length && !mayResize) continue;
+    for (const [at, [name]] of group.entries()) if (found[at] !== undefined) places.set(name, found[at]);
   }
-  const source = sourceOf(stored);
-  return source !== undefined && digitsOf(source) !== digitsOf(String(Number(source)));
+  return places;
 }
 
-/** Returns the significant digits of a number, which its notation does not affect. */
-function digitsOf(source: string): string {
-  const [digits = ""] = /[1-9](?:\d*[1-9])?/u.exec(source.replace(/[eE].*|\./gu, "")) ?? [];
-  return digits;
+/** Compares significant digits, which a number's notation does not affect. */
+function isRounded({ kind, source, text }: JsonNode): boolean {
+  const digitsOf = (json: string): string | undefined =>
+    /[1-9](?:\d*[1-9])?/u.exec(json.replace(/[eE].*|\./gu, ""))?.[0];
+  return kind === "scalar" && digitsOf(source) !== digitsOf(text);
 }
