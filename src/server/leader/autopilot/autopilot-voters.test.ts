@@ -150,6 +150,29 @@ const typesOf = ({ state }: Model): Record<string, string> =>
 const threeZones = (): Model => new Model(zones, "a1 b1 c1", "a2 b2 c2").settle();
 const threeOld = (settings = {}): Model => new Model({ ...upgrades, ...settings }, "u1 u2 u3").settle();
 
+describe("a new server", () => {
+  const firstSteps = (model: Model, ids: string): string[] => {
+    model.settle().add(ids).round();
+    model.round();
+    return model.steps;
+  };
+
+  test("becomes the third voter at once, while others wait", () => {
+    const model = new Model({}, "u1 u2");
+    expect(firstSteps(model, "r1 u3 u4")).toEqual(["promote u3"]);
+    expect(model.settle().voters).toBe("u1 u2 u3 u4");
+  });
+
+  test.each(["u1", "u1 u2 u3"])("waits beside the voters %s", (voters) => {
+    expect(firstSteps(new Model({}, voters), "u4 u5")).toEqual([]);
+  });
+
+  test("waits for its zone, and gets no vote while it is unhealthy", () => {
+    expect(firstSteps(new Model(zones, "a1 b1"), "u3")).toEqual([]);
+    expect(new Model({}, "u1 u2").settle().add("u3").set("u3", "failed").settle().voters).toBe("u1 u2");
+  });
+});
+
 describe("a read replica", () => {
   test("is never promoted, not even for a missing voter", () => {
     const model = new Model(zones, "a1 b1 c1", "r1").settle().set("c1", "removed").settle();

@@ -72,21 +72,19 @@ export function byZone(
 
 function classify(view: ClusterView): Candidate[] {
   const { settings, builtMs: nowMs } = view;
-  const { serverStabilizationTimeMs: stableMs, redundancyZoneTag, upgradeVersionTag } = settings;
+  const { serverStabilizationTimeMs: stableMs, upgradeVersionTag } = settings;
   const servers = [...view.servers.values()].sort((a, b) => (a.id < b.id ? -1 : 1));
   const versions = servers.map((server) => metaValue(server, upgradeVersionTag));
   const isYoung = nowMs - view.observedSinceMs <= stableMs;
+  const third = findThirdVoter(view, servers);
 
   return servers.map((server) => {
     const upgradeVersion = metaValue(server, upgradeVersionTag);
     const isVoter = server.state !== "non-voter";
     const isSettled = nowMs - server.stableSinceMs >= stableMs;
-    // Node metadata reaches the catalog some seconds after the server joins.
-    const awaitsMeta = [redundancyZoneTag, upgradeVersionTag].some(
-      (tag) => tag !== "" && metaValue(server, tag) === "",
-    );
     // A young view has no history, so every healthy server counts as stable.
-    const isStable = server.healthy && (isSettled || (isYoung && !awaitsMeta));
+    const isStable =
+      server === third || (server.healthy && (isSettled || (isYoung && !awaitsMeta(server, settings))));
     // Followers are briefly unhealthy after each election.
     const isLost = server.nodeStatus !== "alive" || (!server.healthy && isSettled);
 
@@ -99,6 +97,30 @@ function classify(view: ClusterView): Candidate[] {
       isEligible: !server.isReadReplica && (server.state === "leader" || (isVoter ? !isLost : isStable)),
     };
   });
+}
+
+/**
+ * Returns the server that need not wait to become the third voter: the one that has been healthy for longest. The
+ * quorum stays at two, so even an unstable third voter only adds failure tolerance.
+ */
+function findThirdVoter(
+  { voters, settings }: ClusterView,
+  servers: readonly ServerView[],
+): ServerView | undefined {
+  if (voters.length !== tolerantVotersMin - 1) return undefined;
+  return servers
+    .filter(
+      (one) => one.state === "non-voter" && one.healthy && !one.isReadReplica && !awaitsMeta(one, settings),
+    )
+    .toSorted((a, b) => a.stableSinceMs - b.stableSinceMs)[0];
+}
+
+/** Node metadata reaches the catalog some seconds after the server joins. */
+function awaitsMeta(
+  server: KnownServer,
+  { redundancyZoneTag, upgradeVersionTag }: AutopilotSettings,
+): boolean {
+  return [redundancyZoneTag, upgradeVersionTag].some((tag) => tag !== "" && metaValue(server, tag) === "");
 }
 
 function metaValue({ meta }: KnownServer, key: string): string {
