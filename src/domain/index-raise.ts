@@ -25,19 +25,28 @@ export interface RestoreOptions {
 /** Encodes the command that marks the skipped indexes in the state. */
 export type EncodeRaise = (raise: IndexRaise) => Uint8Array;
 
-/**
- * Stored by each of several survivors, whose logs must stay comparable for the election. A leader whose log ends below
- * its floor raises it before it accepts proposals. A raised log has passed the floor, so nothing needs to be cleared.
- */
-export interface IndexFloor {
-  readonly index: number;
-  readonly encodeRaise: EncodeRaise;
+/** Lets a leader raise the index before it accepts proposals. */
+export interface LeaderRaise {
+  /**
+   * Stored by each of several survivors, whose logs must stay comparable for the election, and by a salvage. A leader
+   * whose log ends below its floor raises it. A raised log has passed the floor, so nothing needs to be cleared.
+   */
+  readonly floor: number | undefined;
+  readonly encode: EncodeRaise;
 }
 
-/** Returns the raise of a recovered log, or `undefined` if it would exceed the highest index. */
-export function recoveryRaise(from: number): IndexRaise | undefined {
-  const to = from + recoveryIndexRaise;
+/** Returns the raise of a recovered log beyond `lostIndex`, or `undefined` if it would exceed the highest index. */
+export function recoveryRaise(from: number, lostIndex = 0): IndexRaise | undefined {
+  const to = Math.max(from, lostIndex) + recoveryIndexRaise;
   return to > raisedIndexMax ? undefined : { from, to };
+}
+
+/**
+ * Returns the floor of a log that is cut back from `lostIndex` to `retainedIndex`, if the lost part has a raise of its
+ * own. An ordinary raise exceeds any shorter loss. An intact leader's log has that raise, and so has passed the floor.
+ */
+export function salvageFloor(retainedIndex: number, lostIndex = 0): number | undefined {
+  return lostIndex - retainedIndex < recoveryIndexRaise ? undefined : lostIndex;
 }
 
 /** Returns a warning if the raise crosses 2^31. */

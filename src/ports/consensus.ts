@@ -68,6 +68,8 @@ export interface ConsensusStatus {
   readonly lastContactMs: number | undefined;
   /** Monotonic time of the normal election timeout, while this server has given up a silent leader before it. */
   readonly normalTimeoutAtMs?: number | undefined;
+  /** Monotonic time at which this server last stopped leading without a handover. */
+  readonly deposedAtMs?: number | undefined;
   /** Highest commit index that the latest leader has announced, even if this log lags. At least `commitIndex`. */
   readonly leaderCommitIndex?: number;
   /** Milliseconds since a leader's last contact with a quorum; 0 for a sole voter, `undefined` in other roles. */
@@ -86,8 +88,10 @@ export interface ConsensusStatus {
   readonly contradictsLeader?: boolean;
   /** The leader that a diverged server hears. Only forwarding may use it: see `forwardingTarget`. */
   readonly unfollowedLeader?: { readonly id: string | undefined; readonly address: string } | undefined;
-  /** True on a leader that was elected after a quorum of the voters had lost their logs, until it raises the index. */
+  /** True on the first leader after a quorum of the voters has lost its logs, and on one whose raise has failed. */
   readonly mayLackWrites?: boolean;
+  /** True once this leader has raised the index, so that fencing tokens exceed those of the lost writes. */
+  readonly hasRaisedIndex?: boolean;
   /** Address of the candidate that got this server's vote in `term`. */
   readonly votedFor?: string | undefined;
   /** Set while this server cannot store entries or votes. */

@@ -108,6 +108,10 @@ describe("a server alone", () => {
       expect(await reads(server, "before")).toBe("kept");
       expect((await server.send("/v1/kv/account")).status).toBe(404);
       expect(server.output()).not.toContain("withholds its vote");
+      expect(await findingOf(server, "writes-may-be-missing")).toContain("has raised the index");
+      await write(server, "after", "1");
+      const [after] = await server.json<{ ModifyIndex: number }[]>("/v1/kv/after");
+      expect(after?.ModifyIndex).toBeGreaterThan(10_000_000);
     },
     slowMs,
   );

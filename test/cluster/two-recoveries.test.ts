@@ -1,6 +1,6 @@
 /** A recovery by `peers.json` raises the index, and its survivor meets the servers that it has lost. */
 import { expect, test } from "bun:test";
-import { cpSync, existsSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, globSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { until } from "../../src/runtime/testing/until.ts";
 import type { QuorumDiagnosis } from "../../src/wire/structs/quorum.ts";
@@ -71,6 +71,35 @@ test("a survivor in a later term replaces the others' history, whose writes are 
   );
   expect(await get(odd, "color")).toBe("reunited");
 }, 240_000);
+
+test.each([
+  { orders: 5, code: 2 },
+  { orders: 0, code: 0 },
+])(
+  "the lost servers take $orders writes before they meet the survivor, and the diagnosis exits with $code",
+  async ({ orders, code }) => {
+    await using cluster = new Cluster(network(3));
+    const { survivor, lost, restart } = await recoverSurvivor(cluster);
+    await survivor.end("SIGKILL");
+
+    const pair = lost.map(restart) as [ClusterAgent, ClusterAgent];
+    for (const one of pair) await until("a leader", () => isReady(one), { explain: outputs(pair) });
+    for (let at = 0; at < orders; at += 1) await write(pair[0], `orders/${at}`, "paid");
+
+    const all = [restart(survivor), ...pair];
+    for (const one of pair) {
+      const hasJoined = async (): Promise<boolean> => (await get(one, "color", "&stale")) === "survivor";
+      await until("the survivor's history", hasJoined, { explain: outputs(all) });
+    }
+    await until("the diagnosis", async () => (await pair[0].cli("operator", "diagnose")).code === code);
+
+    const saved = pair.flatMap(({ dataDir }) => globSync(join(dataDir, "raft/lost-writes/*.snap")));
+    expect(saved).toHaveLength(orders > 0 ? 2 : 0);
+    for (const file of saved)
+      expect((await pair[0].cli("snapshot", "diff", file)).stdout).toContain("orders/4");
+  },
+  120_000,
+);
 
 test.each([1, 2])(
   "fencing tokens keep rising after a recovery of %d lagging servers",

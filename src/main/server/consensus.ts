@@ -20,7 +20,7 @@ import { electsEarly, withOlderCandidates } from "./older-candidates.ts";
 import { encodeRaise } from "../../server/quorum/lost-indexes.ts";
 import type { StateStore } from "../../state/store/store.ts";
 import { knownVotersOf, yieldToCluster } from "./bootstrap/former-cluster.ts";
-import { publishTermStarts, withCommitWatch } from "./lost-writes.ts";
+import { publishTermStarts, withCommitWatch } from "./lost-writes/lost-writes.ts";
 import { withRepairedStores } from "./raft-stores.ts";
 import { applyPendingRecovery, withRecoveryFence } from "./recovery.ts";
 import { fetchPeerPositions } from "./quorum.ts";
@@ -153,8 +153,7 @@ async function startRaft(
       wasMember: formerVoters !== undefined,
       electsEarly: (voters) => deps.cluster !== undefined && electsEarly(deps.cluster, voters),
       damage,
-      indexFloor:
-        floor === undefined ? undefined : { index: floor, encodeRaise: (raise) => encodeRaise(store, raise) },
+      raise: { floor, encode: (raise) => encodeRaise(store, raise) },
       onFailed: (error) => deps.failed(error),
     },
   );

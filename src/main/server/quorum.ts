@@ -11,7 +11,7 @@ import { peerPositions, type CallOneServer } from "../../server/quorum/survey.ts
 import { TimeSync } from "../../server/quorum/time-sync.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { ServerCa } from "../certificates/authority.ts";
-import { lostWritesFinder } from "./lost-writes.ts";
+import { lostWritesFinder } from "./lost-writes/lost-writes.ts";
 import type { Engine, ServerDeps } from "./server-deps.ts";
 import { ownFeatureLevel } from "../../wire/gossip/features.ts";
 

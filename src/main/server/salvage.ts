@@ -3,6 +3,7 @@ import { join } from "node:path";
 import type { Salvage } from "../../cli/recovery/report.ts";
 import { silentLog } from "../../lib/log.ts";
 import { logIndex, term } from "../../domain/log-index.ts";
+import { salvageFloor } from "../../domain/index-raise.ts";
 import { isDamage } from "../../lib/errors/storage-error.ts";
 import type { SnapshotEnd } from "../../raft/core/entry.ts";
 import { entryCodec } from "../../raft/node/entry-codec.ts";
@@ -14,7 +15,12 @@ import { logFolderOf } from "../../runtime/raft-store/log-folder.ts";
 import { openLogStore } from "../../runtime/raft-store/log-store.ts";
 import { logContradicts, salvageLog, type SalvagedLog } from "../../runtime/raft-store/salvage.ts";
 import { lastSetAside } from "../../runtime/raft-store/set-aside.ts";
-import { lockStoppedServer, replaceLog, restoreSetAside } from "../../runtime/raft-store/stopped-server.ts";
+import {
+  lockStoppedServer,
+  replaceLog,
+  restoreSetAside,
+  writeForServer,
+} from "../../runtime/raft-store/stopped-server.ts";
 import { awaitsRepair, firstEntry, openSnapshots, setAsideText } from "./raft-stores.ts";
 import { withCopiedStores, withFileErrors, withRaftCopy } from "./stopped-server.ts";
 
@@ -45,7 +51,11 @@ export async function planSalvage(dataDir: string): Promise<Salvage> {
       throw new DataDirError(`${damage}, and nothing precedes the damage: restore a backup`);
     }
 
-    const write = (path: string): Promise<void> => writeLog(path, snapshot, salvaged);
+    const floor = salvageFloor(retainedIndex, lostIndex);
+    const write = async (path: string): Promise<void> => {
+      if (floor !== undefined) await writeForServer(join(raft, "index-floor"), `${floor}\n`);
+      await writeLog(path, snapshot, salvaged);
+    };
     return {
       damage,
       retainedIndex,

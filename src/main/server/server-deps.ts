@@ -16,6 +16,8 @@ import type { Rules } from "../../raft/core/rules.ts";
 import type { PrivateFile } from "../../agent/files.ts";
 import type { PlannedPeersFile } from "../../runtime/raft-store/peers-file.ts";
 import type { Reserve } from "../../runtime/raft-store/reserve.ts";
+import type { ByteSource } from "../../lib/bytes/byte-stream.ts";
+import type { CommitMarker } from "../../raft/node/commit-watch.ts";
 import type { LogStore } from "../../raft/node/log-store.ts";
 import type { SnapshotSettings } from "../../raft/node/compaction/policy.ts";
 import type { SnapshotStore } from "../../raft/node/snapshot-store.ts";
@@ -85,6 +87,14 @@ export interface ExternalEngine {
   close(): void;
 }
 
+/** The file `raft/log-committed`, and the archives in `raft/lost-writes`. */
+export interface LostWritesFolder {
+  openMarker(): CommitMarker;
+  /** Returns the path, once the archive is durable. */
+  store(name: string, archive: ByteSource): Promise<string>;
+  list(): Promise<readonly string[]>;
+}
+
 /** Host dependencies that the simulator replaces, and its observation hooks. */
 export interface ServerHost {
   /** Replaces the stores in the data directory. */
@@ -95,6 +105,8 @@ export interface ServerHost {
   readonly peersFile?: PlannedPeersFile | undefined;
   /** Replaces the file `raft/index-floor`. */
   readonly indexFloor?: PrivateFile;
+  /** Without it, a simulated server saves no overwritten entries. */
+  readonly lostWrites?: LostWritesFolder | undefined;
   /** Wraps Raft's transport. */
   readonly transport?: (transport: Transport) => Transport;
   /** Overrides options that the configuration cannot set. */

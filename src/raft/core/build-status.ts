@@ -33,6 +33,7 @@ export function statusOf(state: RaftState, role: Role, leading: LeaderState | un
     committedConfigurationIndex: membership.committed.index,
     lastContactMs: followers === undefined ? state.lastContactMs : undefined,
     normalTimeoutAtMs: followers === undefined ? state.normalTimeoutAtMs : undefined,
+    deposedAtMs: state.deposedAtMs,
     diskProblem: diskProblemOf(state),
     repair: state.repair?.lostEnd,
     followers: followers ?? [],

@@ -65,8 +65,6 @@ export class RaftCore {
   /** Token of the write that persists the latest vote. A candidate counts its own vote only once it is durable (R3). */
   #voteToken = 0;
   #reported: Leadership;
-  /** Describes the last election that this server has won. */
-  #mayHaveLostEntries = false;
   #status: RaftStatus | undefined;
 
   /** Restores the configuration from the log. Throws on invalid options or inconsistent stored state. */
@@ -441,12 +439,12 @@ export class RaftCore {
 
   #becomeLeader(election: Election): void {
     const state = this.#state;
-    this.#mayHaveLostEntries = election.mayHaveLostEntries(state);
+    const mayHaveLostEntries = election.mayHaveLostEntries(state);
     this.#stopCampaign();
     state.endRepair();
     state.divergence = undefined;
     state.leader = { id: state.id, address: state.address };
-    this.#leading = new LeaderState(state);
+    this.#leading = new LeaderState(state, { mayHaveLostEntries });
   }
 
   /** Becomes a follower in a higher term (§3.3) and discards all leader and candidate state. */
@@ -488,7 +486,7 @@ export class RaftCore {
 
   #leadership(): Leadership {
     const current = { role: this.#role(), term: this.#state.term, leader: this.#state.followedLeader };
-    return current.role === "leader" && this.#mayHaveLostEntries
+    return current.role === "leader" && this.#state.hasLossEntry
       ? { ...current, mayHaveLostEntries: true }
       : current;
   }

@@ -244,7 +244,7 @@ export interface Leadership {
   readonly role: Role;
   readonly term: Term;
   readonly leader: Leader | undefined;
-  /** Set on a leader that was elected after a quorum of the voters had lost their logs. */
+  /** Set on a leader whose log records that a quorum of the voters has lost its logs. */
   readonly mayHaveLostEntries?: true;
 }
 

@@ -34,9 +34,24 @@ export function clusterIdEntry(clusterId: string): Pick<Entry, "type" | "data"> 
 }
 
 /** Returns the cluster ID that an entry assigns, if any. */
-export function clusterIdIn({ type, data }: Entry): string | undefined {
-  const text = type === entryType.noop ? new TextDecoder().decode(data) : undefined;
+export function clusterIdIn(entry: Entry): string | undefined {
+  const text = noopText(entry);
   return text !== undefined && isClusterId(text) ? text : undefined;
+}
+
+const lossText = "lost-entries";
+
+/** Returns the no-op with which a leader records that a quorum has lost its logs. Older servers ignore its data. */
+export function lossEntry(): Pick<Entry, "type" | "data"> {
+  return { type: entryType.noop, data: new TextEncoder().encode(lossText) };
+}
+
+export function isLossEntry(entry: Entry): boolean {
+  return noopText(entry) === lossText;
+}
+
+function noopText({ type, data }: Entry): string | undefined {
+  return type === entryType.noop ? new TextDecoder().decode(data) : undefined;
 }
 
 /** Only a `voter` counts toward quorums. The others just receive the log (learners). `staging` is never written. */

@@ -13,7 +13,7 @@
 import { assert, must, unreachable } from "../../lib/assert.ts";
 import { logIndex, type LogIndex, type Term } from "../../domain/log-index.ts";
 import type { ConfigurationChange, FollowerStatus, Input, Proposal } from "./effects.ts";
-import { clusterIdEntry, entryType, type ServerId, type SnapshotMetadata } from "./entry.ts";
+import { clusterIdEntry, entryType, lossEntry, type ServerId, type SnapshotMetadata } from "./entry.ts";
 import { LeadershipTransfer } from "./leadership-transfer.ts";
 import { changedConfiguration, recoveredConfigurationIndex } from "./membership.ts";
 import type { RaftResponse } from "./messages.ts";
@@ -52,6 +52,8 @@ export class LeaderState {
   /** The first entry was gone at the election, so nothing shows that a configuration of that index came from it. */
   readonly #mayBeRecovered: boolean;
   #restore: Restore | undefined;
+  /** Index of the no-op after this leader's last restore. */
+  #restoreEnd = 0;
   #quorumContactMs = Infinity;
   /** Commands that wait, in order, until a quorum responds again. */
   readonly #held: Command[] = [];
@@ -60,7 +62,7 @@ export class LeaderState {
    * Appends a no-op (R4). A leader cannot commit entries of earlier terms by counting replicas (§3.6.2), so it learns
    * the true commit index only by committing an entry of its own term (§6.4).
    */
-  constructor(state: RaftState) {
+  constructor(state: RaftState, { mayHaveLostEntries }: { readonly mayHaveLostEntries: boolean }) {
     assert(state.votedFor !== undefined, "a leader has voted in its term (R2)");
     assert(state.repair === undefined, "a leader is not under repair (R18)");
 
@@ -71,6 +73,9 @@ export class LeaderState {
     this.#transfer = new LeadershipTransfer(state, this.#replicator);
     this.#mayBeRecovered = state.log.firstIndex > recoveredConfigurationIndex;
     this.#termStart = logIndex(state.log.lastIndex + 1);
+
+    // It comes first, since the commit of any entry of this term ends the followers' repairs, and so hides the loss.
+    if (mayHaveLostEntries) this.#append(lossEntry());
 
     // A lone server has no peer to ask for an ID, and so has one before it acknowledges any write.
     const isAlone = state.membership.latest.configuration.servers.length === 1;
@@ -211,6 +216,7 @@ export class LeaderState {
     this.#replicator.restart();
     const firstIndex = logIndex(metadata.index + 1);
     // Once this no-op commits, a quorum has installed the snapshot.
+    this.#restoreEnd = firstIndex;
     this.#append({ type: entryType.noop, data: nothing });
     this.#state.outbox.outcome({
       kind: "proposed",
@@ -259,6 +265,9 @@ export class LeaderState {
     if (this.#restore === undefined) this.#transfer.offer();
     this.#transfer.advance();
 
+    // An early election during a restore would leave this server diverged.
+    this.#replicator.announcesLease =
+      this.#restore === undefined && this.#state.commitIndex >= this.#restoreEnd;
     this.#confirmReads();
     const startsRound = this.#reads.startRound();
     this.#replicator.sendHeartbeats(this.#reads.round, startsRound);
@@ -270,7 +279,8 @@ export class LeaderState {
 
   /** Fails pending reads and proposals on step-down. `newerTerm` is true if a higher term caused it. */
   end(newerTerm: boolean): void {
-    const { outbox, commitIndex } = this.#state;
+    const { outbox, commitIndex, nowMs, membership, id } = this.#state;
+    if (!this.#transfer.isInProgress && membership.isVoter(id)) this.#state.deposedAtMs = nowMs;
     for (const read of this.#reads.takeAll()) outbox.refuse(read.proposalId, "leadershipLost");
     for (const { proposalId } of this.#held) outbox.refuse(proposalId, "notLeader");
     this.#transfer.conclude(newerTerm);

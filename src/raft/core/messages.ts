@@ -41,8 +41,8 @@ export interface AppendEntriesRequest {
   readonly commitHint?: LogIndex | undefined;
   /** The follower's repair that the leader has confirmed, or 0. Absent from leaders that know no repairs. */
   readonly repairId?: number;
-  /** Time after sending for which a response lets the leader serve reads. Absent from Consul. */
-  readonly leaseMs?: number;
+  /** Time after sending for which a response lets the leader serve reads. Absent from Consul, and during a restore. */
+  readonly leaseMs?: number | undefined;
 }
 
 export interface AppendEntriesResponse {

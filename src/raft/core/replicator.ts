@@ -32,7 +32,8 @@ type Sent = {
   readonly progress: Progress;
   readonly epoch: number;
   readonly round: number;
-  readonly sentMs: MonotonicMs;
+  /** Start of the lease that a response extends. `-Infinity` if the request announced none. */
+  readonly leaseFromMs: number;
 } & (
   | { readonly kind: "append"; readonly previous: LogIndex; readonly count: number }
   | { readonly kind: "heartbeat" }
@@ -52,6 +53,8 @@ export class Replicator {
   readonly #state: RaftState;
   readonly #progress = new Map<ServerId, Progress>();
   readonly #sent = new Map<number, Sent>();
+  /** Without a lease in its requests, this leader's followers wait for their normal timeout. */
+  announcesLease = true;
 
   constructor(state: RaftState) {
     this.#state = state;
@@ -135,7 +138,7 @@ export class Replicator {
   sendHeartbeats(round: number, isForced: boolean): void {
     if (!isForced && !this.#isHeartbeatDue()) return;
 
-    const { options, nowMs: sentMs } = this.#state;
+    const { options } = this.#state;
     const dueMs = this.#nextHeartbeatMs();
     for (const [id, progress] of this.#progress) {
       progress.heartbeatDueMs = dueMs;
@@ -154,7 +157,7 @@ export class Replicator {
         progress,
         epoch: progress.epoch,
         round,
-        sentMs,
+        leaseFromMs: this.#leaseFromMs,
       });
     }
   }
@@ -240,6 +243,10 @@ export class Replicator {
     });
   }
 
+  get #leaseFromMs(): number {
+    return this.announcesLease ? this.#state.nowMs : -Infinity;
+  }
+
   #isHeartbeatDue(): boolean {
     for (const { heartbeatDueMs } of this.#progress.values()) {
       if (heartbeatDueMs <= this.#state.nowMs) return true;
@@ -287,7 +294,7 @@ export class Replicator {
     // The repair is over. Followers without one get identical requests, which are encoded once.
     if (message.repairId === undefined) progress.repairId = 0;
     progress.lastContactMs = nowMs;
-    progress.ackedSentMs = Math.max(progress.ackedSentMs, sent.sentMs);
+    progress.ackedSentMs = Math.max(progress.ackedSentMs, sent.leaseFromMs);
     if (sent.round > progress.ackedRound) progress.ackedRound = sent.round;
     if (sent.kind === "heartbeat") return progress.reachable(nowMs);
     if (sent.kind !== "append") return;
@@ -379,7 +386,7 @@ export class Replicator {
       progress,
       epoch,
       round,
-      sentMs: nowMs,
+      leaseFromMs: this.#leaseFromMs,
       previous,
       count: entries.length,
     });
@@ -410,9 +417,10 @@ export class Replicator {
       prevLogTerm: log.termAt(o.previous) ?? term(0),
       entries: o.entries,
       leaderCommit: o.isHeartbeat ? logIndex(0) : commitIndex,
-      commitHint: o.isHeartbeat ? commitIndex : undefined,
+      // Beside a hint, a follower of feature level 16 reads a missing lease as one of 0 ms.
+      commitHint: o.isHeartbeat && this.announcesLease ? commitIndex : undefined,
       repairId: progress.unconfirmedAfter === undefined ? progress.repairId : 0,
-      leaseMs: readLeaseMs(this.#state.options),
+      leaseMs: this.announcesLease ? readLeaseMs(this.#state.options) : undefined,
     };
   }
 
@@ -446,7 +454,7 @@ export class Replicator {
       progress,
       epoch: progress.epoch,
       round: 0,
-      sentMs: this.#state.nowMs,
+      leaseFromMs: -Infinity,
       index: snapshot.index,
     });
     return undefined;

@@ -12,6 +12,7 @@ import type { Leader } from "./effects.ts";
 import {
   clusterIdIn,
   entryType,
+  isLossEntry,
   type ConfigurationCodec,
   type Entry,
   type HardState,
@@ -64,6 +65,8 @@ export class RaftState {
   lastContactMs: MonotonicMs | undefined;
   /** End of the normal timeout, while this voter has given up a silent leader before it. */
   normalTimeoutAtMs: number | undefined;
+  /** Time at which this server last stopped leading without a transfer. */
+  deposedAtMs: number | undefined;
   snapshot: SnapshotMetadata | undefined;
   /** Set from the rejection of a leader until this server leads, or a leader continues or replaces its snapshot. */
   divergence: Divergence | undefined;
@@ -80,6 +83,8 @@ export class RaftState {
   #header: Header;
   /** The last entry that assigned a cluster ID. The log may have dropped it since. */
   #assignment: ClusterIdAssignment | undefined;
+  /** The entries that have recorded a loss. The log may have dropped them since. */
+  readonly #losses: LogEnd[] = [];
   #term: Term;
   #votedFor: string | undefined;
   #repair: Repair | undefined;
@@ -165,6 +170,10 @@ export class RaftState {
   get loggedClusterId(): ClusterIdAssignment | undefined {
     const last = this.#assignment;
     return last !== undefined && this.log.termAt(last.index) === last.term ? last : undefined;
+  }
+  /** True if the log records that a quorum has lost entries. A raise of the index restarts the log without them. */
+  get hasLossEntry(): boolean {
+    return this.#losses.some(({ index, term: entryTerm }) => this.log.termAt(index) === entryTerm);
   }
   /** True if no cluster ID is stored or pending. Only then may a leader append one. */
   get lacksClusterId(): boolean {
@@ -309,7 +318,7 @@ export class RaftState {
     return ms + this.rng.below(ms);
   }
 
-  /** Records an entry's configuration or cluster ID. */
+  /** Records an entry's configuration, cluster ID or loss. */
   #track(entry: Entry): void {
     const { index, type, data } = entry;
     if (type === entryType.configuration) {
@@ -317,6 +326,7 @@ export class RaftState {
     }
     const clusterId = clusterIdIn(entry);
     if (clusterId !== undefined) this.#assignment = { index, term: entry.term, clusterId };
+    if (isLossEntry(entry)) this.#losses.push({ index, term: entry.term });
   }
 
   /** Tracks the stored entries at startup. O(entries after the snapshot). */

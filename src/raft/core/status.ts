@@ -76,6 +76,7 @@ export interface RaftStatus {
   readonly lastContactMs: MonotonicMs | undefined;
   /** See `RaftState`. */
   readonly normalTimeoutAtMs: number | undefined;
+  readonly deposedAtMs: number | undefined;
   readonly diskProblem: "full" | "stalled" | undefined;
   /** Set while the log is under repair. See `HardState`. */
   readonly repair: LogEnd | undefined;

@@ -49,6 +49,7 @@ function isSame(a: AppendEntriesRequest, b: AppendEntriesRequest): boolean {
     a.term === b.term &&
     a.header.clusterId === b.header.clusterId &&
     a.repairId === b.repairId &&
+    a.leaseMs === b.leaseMs &&
     a.leaderCommit === b.leaderCommit &&
     a.prevLogTerm === b.prevLogTerm
   );

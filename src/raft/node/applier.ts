@@ -12,7 +12,7 @@ import { SliceBudget, type SliceBudgetDeps } from "../../lib/async/slice-budget.
 import { PausedCommand, applyAfter, type StateMachine } from "../../ports/consensus.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
-import { LogChains, restoreMark, type LogChecksum } from "../../domain/checksums/log-checksums.ts";
+import { LogChains, restoreMark, withFork, type LogChecksum } from "../../domain/checksums/log-checksums.ts";
 import { logIndex, type LogIndex } from "../../domain/log-index.ts";
 import { entryType, type Entry, type SnapshotMetadata } from "../core/entry.ts";
 import { ChunkAssembler } from "./chunking.ts";
@@ -105,9 +105,16 @@ export class Applier {
     return this.#chains.all();
   }
 
-  /** Adds the applied log's checksums to a user snapshot, so that a server with another past still shows as such. */
-  withChecksums(restored: SnapshotMetadata): SnapshotMetadata {
-    return { ...restored, checksums: [...this.#chains.stored(), restoreMark(restored)] };
+  /** Adds the applied log's checksums to a restored snapshot, so that a server with another past still differs. */
+  withChecksums(
+    restored: SnapshotMetadata,
+    { isAfterLoss }: { readonly isAfterLoss: boolean },
+  ): SnapshotMetadata {
+    const before = this.#chains.stored();
+    const checksums = isAfterLoss
+      ? withFork(before, this.appliedIndex, restored)
+      : [...before, restoreMark(restored)];
+    return { ...restored, checksums };
   }
 
   pushEntries(entries: readonly Entry[]): void {

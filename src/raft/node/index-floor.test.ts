@@ -3,12 +3,17 @@ import {
   raisedIndexMax,
   recoveryIndexRaise,
   recoveryRaise,
+  salvageFloor,
   type IndexRaise,
 } from "../../domain/index-raise.ts";
+import { forksOf } from "../../domain/checksums/log-checksums.ts";
+import { logIndex, term as toTerm } from "../../domain/log-index.ts";
 import { StorageError } from "../../lib/errors/storage-error.ts";
 import { silentLog } from "../../lib/log.ts";
 import { rejection } from "../../lib/testing/rejection.ts";
 import { NotLeaderError } from "../../ports/consensus.ts";
+import { MemoryLogStore } from "./memory-log-store.ts";
+import { MemorySnapshotStore } from "./memory-snapshot-store.ts";
 import { parsePeersJson } from "./peers-json.ts";
 import type { RaftNode } from "./raft-node.ts";
 import { recoverCluster } from "./recovery.ts";
@@ -21,13 +26,25 @@ const mark = `raised by ${recoveryIndexRaise}`;
 class RecoveredCluster extends TestCluster {
   readonly floors = new Map<Member, number>();
 
-  /** Stops all servers after one write, and recovers the first `count` of them. */
-  async recover(count: number): Promise<Member[]> {
+  async writeAndStop(): Promise<void> {
     const leader = await this.start();
     await this.settled(leader.propose(text("a")));
     await this.untilItems(this.members, ["a"]);
     for (const member of this.members) await this.stopMember(member);
+  }
 
+  /** Stops all servers after one write, and empties the disks of the last `count` of them. */
+  async loseLogs(count: number): Promise<Member[]> {
+    await this.writeAndStop();
+    for (const member of this.members.slice(-count)) {
+      Object.assign(member, { store: new MemoryLogStore(), snapshots: new MemorySnapshotStore(this.clock) });
+    }
+    return this.members;
+  }
+
+  /** Stops all servers after one write, and recovers the first `count` of them. */
+  async recover(count: number): Promise<Member[]> {
+    await this.writeAndStop();
     const survivors = this.members.slice(0, count);
     const configuration = parsePeersJson(
       JSON.stringify(survivors.map(({ id, address }) => ({ id, address }))),
@@ -49,7 +66,7 @@ class RecoveredCluster extends TestCluster {
   async reopen(members: readonly Member[]): Promise<void> {
     for (const member of members) {
       const index = this.floors.get(member);
-      await this.open(member, { indexFloor: index === undefined ? undefined : { index, encodeRaise } });
+      await this.open(member, { raise: { floor: index, encode: encodeRaise } });
     }
   }
 
@@ -156,6 +173,86 @@ test("a leader near the highest index leads without a raise, and a closed one re
   const { lastIndex, mayLackWrites } = (await cluster.servingLeader()).status();
   expect([lastIndex < raisedIndexMax, mayLackWrites]).toEqual([true, false]);
 });
+
+test("after most voters have lost their logs, the first leader raises once, and reports the loss", async () => {
+  await using cluster = new RecoveredCluster(3);
+  const members = await cluster.loseLogs(2);
+  await cluster.reopen(members);
+
+  const first = await cluster.servingLeader();
+  expect(first.status()).toMatchObject({ mayLackWrites: true, hasRaisedIndex: true });
+  await cluster.untilItems(members, ["a", mark]);
+  const { checksums = [], index } = (await members[1]!.snapshots.newest())!;
+  expect(forksOf(checksums).map(({ through }) => through)).toEqual([index]);
+
+  await cluster.settled(first.transferLeadership());
+  const second = await cluster.servingLeader();
+  expect(second.status()).toMatchObject({ mayLackWrites: false, hasRaisedIndex: false });
+  expect(second.status().lastIndex).toBeWithin(recoveryIndexRaise, recoveryIndexRaise + 100);
+});
+
+test.each(["an election", "a restart of all"])("a raise that %s interrupts is repeated", async (fault) => {
+  await using cluster = new RecoveredCluster(3);
+  const [survivor, ...emptied] = (await cluster.loseLogs(2)) as [Member, Member, Member];
+  let isStopped = false;
+  beforeCommit(survivor, () => {
+    isStopped = true;
+    return Promise.reject(new StorageError("full", "no space"));
+  });
+  await cluster.reopen(cluster.members);
+  const isRepaired = ({ node }: Member): boolean => node!.status().repairFromIndex === undefined;
+  await until(cluster.clock, () => isStopped && emptied.every(isRepaired), "the repairs have ended");
+
+  await cluster.stopMember(survivor);
+  if (fault === "a restart of all") {
+    for (const member of emptied) await cluster.stopMember(member);
+    await cluster.reopen(emptied);
+  }
+  expect((await cluster.servingLeader()).status()).toMatchObject({
+    mayLackWrites: true,
+    hasRaisedIndex: true,
+  });
+  await cluster.untilItems(emptied, ["a", mark]);
+});
+
+test("neither a new cluster nor the loss of a minority's logs causes a raise", async () => {
+  await using fresh = new RecoveredCluster(3);
+  const raise = { floor: undefined, encode: encodeRaise };
+  await fresh.open(fresh.members[0]!, { raise, bootstrap: fresh.servers });
+  await fresh.reopen(fresh.members.slice(1));
+  expect((await fresh.servingLeader()).status().lastIndex).toBeLessThan(100);
+
+  await using cluster = new RecoveredCluster(3);
+  await cluster.reopen(await cluster.loseLogs(1));
+  const { lastIndex, mayLackWrites } = (await cluster.servingLeader()).status();
+  expect([lastIndex < 100, mayLackWrites]).toEqual([true, false]);
+});
+
+test.each([
+  { lostIndex: 500, leastIndex: recoveryIndexRaise },
+  { lostIndex: 100_000_500, leastIndex: 100_000_500 + recoveryIndexRaise },
+])(
+  "a salvaged log that had reached $lostIndex continues after $leastIndex",
+  async ({ lostIndex, leastIndex }) => {
+    await using cluster = new RecoveredCluster(1);
+    await cluster.writeAndStop();
+    const [member] = cluster.members as [Member];
+    const hardState = { ...member.store.hardState, repair: { index: logIndex(1), term: toTerm(1) } };
+    await member.store.commit({
+      changes: [{ hardState, restartAfter: undefined, truncateFrom: undefined, entries: [] }],
+    });
+    const floor = salvageFloor(member.store.lastIndex, lostIndex);
+    if (floor !== undefined) cluster.floors.set(member, floor);
+
+    for (const isFirstStart of [true, false]) {
+      await cluster.reopen([member]);
+      const { lastIndex, mayLackWrites } = (await cluster.servingLeader()).status();
+      expect(lastIndex).toBeWithin(leastIndex, leastIndex + 100);
+      expect(mayLackWrites).toBe(isFirstStart);
+      await cluster.stopMember(member);
+    }
+  },
+);
 
 test("no raise exceeds the highest index", () => {
   expect(recoveryRaise(raisedIndexMax - recoveryIndexRaise)?.to).toBe(raisedIndexMax);

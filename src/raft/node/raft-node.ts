@@ -19,7 +19,7 @@ import {
   type RestorePlanner,
 } from "../../ports/consensus.ts";
 import type { LogChecksum } from "../../domain/checksums/log-checksums.ts";
-import { logRaise, recoveryRaise, type IndexFloor } from "../../domain/index-raise.ts";
+import { logRaise, recoveryRaise, type LeaderRaise } from "../../domain/index-raise.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { logIndex, term, type LogIndex } from "../../domain/log-index.ts";
 import { RaftCore } from "../core/core.ts";
@@ -61,8 +61,8 @@ export interface RaftNodeOptions {
   readonly electsEarly?: RaftStart["electsEarly"];
   /** The damage for which the stores were replaced by empty ones, if they just were. */
   readonly damage?: string | undefined;
-  /** Set after a recovery by `peers.json`. */
-  readonly indexFloor?: IndexFloor | undefined;
+  /** Without it, no leader raises the index. */
+  readonly raise?: LeaderRaise | undefined;
   /** Called when the node stops on a fatal error. */
   readonly onFailed?: (error: unknown) => void;
 }
@@ -84,10 +84,11 @@ export class RaftNode implements Consensus {
   readonly #listeners = new Set<(leading: boolean, term: number) => void>();
   readonly #followListeners = new Set<() => void>();
   readonly #damageAtStart: string | undefined;
-  readonly #indexFloor: IndexFloor | undefined;
+  readonly #leaderRaise: LeaderRaise | undefined;
   /** True while this leader accepts proposals. */
   #leading = false;
   #mayLackWrites = false;
+  #hasRaisedIndex = false;
   /** True from the check of a user's state until its installation. */
   #isRestoring = false;
   #term: number;
@@ -109,7 +110,7 @@ export class RaftNode implements Consensus {
     this.#deps = deps;
     this.#core = start.core;
     this.#damageAtStart = start.options.damage;
-    this.#indexFloor = start.options.indexFloor;
+    this.#leaderRaise = start.options.raise;
     this.#term = start.core.status().term;
     this.#settings = start.options.settings ?? defaultNodeSettings;
 
@@ -178,12 +179,14 @@ export class RaftNode implements Consensus {
       damage: this.#driver.scrubber.damage ?? this.#startDamage(status),
       lastContactMs: status.role === "leader" ? 0 : sinceContactMs,
       normalTimeoutAtMs: status.normalTimeoutAtMs,
+      deposedAtMs: status.deposedAtMs,
       leaderCommitIndex: status.leaderCommitIndex,
       quorumContactMs: quorumContactMs === undefined ? undefined : Math.max(0, nowMs - quorumContactMs),
       isDiverged: status.isDiverged,
       contradictsLeader: status.contradictsLeader,
       unfollowedLeader: status.unfollowedLeader,
       mayLackWrites: this.#mayLackWrites,
+      hasRaisedIndex: this.#hasRaisedIndex,
       isCutOff: nowMs > status.cutOffAtMs,
       leaseMs: this.#driver.isStopped ? 0 : Math.max(0, status.leadsUntilMs - nowMs),
     };
@@ -314,7 +317,7 @@ export class RaftNode implements Consensus {
     this.#isRestoring = true;
     try {
       const loaded = await complete(check, requireLeadership);
-      ({ committed } = await this.#install(loaded, planner, requireLeadership));
+      ({ committed } = await this.#install(loaded, planner, { requireLeadership, isAfterLoss: false }));
     } finally {
       this.#isRestoring = false;
     }
@@ -389,7 +392,7 @@ export class RaftNode implements Consensus {
   async #install(
     { install: replace, encode }: LoadedState,
     planner: RestorePlanner,
-    requireLeadership: () => void,
+    { requireLeadership, isAfterLoss }: { requireLeadership(): void; readonly isAfterLoss: boolean },
   ): Promise<{ readonly committed: Promise<unknown> }> {
     const { applier, snapshotter } = this.#driver;
     const { slicer } = this.#deps.clock;
@@ -411,9 +414,11 @@ export class RaftNode implements Consensus {
     try {
       await this.#drainLog();
       requireLeadership();
+      // A quorum must have returned to its normal election timeout before the snapshot is durable.
+      await this.verifyLeader();
       const revised = (await slicer.run<boolean>(planner.revise())) ? chunks() : undefined;
 
-      const metadata = applier.withChecksums(planned);
+      const metadata = applier.withChecksums(planned, { isAfterLoss });
       return await staged.commit({ metadata, revised }, (sizeBytes) => ({
         committed: this.#completeRestore(proposalId, { metadata, replace, sizeBytes }),
       }));
@@ -501,24 +506,24 @@ export class RaftNode implements Consensus {
     const { log, metrics } = this.#deps;
     log.info(`entering ${role} state`, { term: newTerm, leader: leader?.address });
     this.#mayLackWrites = mayHaveLostEntries === true;
-    if (mayHaveLostEntries) {
-      log.error("most voters have lost log entries: writes may be missing, and fencing tokens may repeat");
-    }
+    this.#hasRaisedIndex = false;
+    if (mayHaveLostEntries) log.error("most voters have lost log entries: writes may be missing");
     metrics.count(`raft.state.${role}`);
     // Becoming a candidate counts as a heartbeat timeout.
     if (role === "candidate") metrics.count("raft.transition.heartbeat_timeout");
-    const floor = role === "leader" ? this.#indexFloor : undefined;
-    const mustRaise = floor !== undefined && this.#core.status().lastIndex < floor.index;
+    const raise = role === "leader" ? this.#leaderRaise : undefined;
+    const mustRaise =
+      raise !== undefined && (this.#mayLackWrites || this.#core.status().lastIndex < (raise.floor ?? 0));
     this.#report(role === "leader" && !mustRaise, newTerm);
-    if (mustRaise) void this.#raiseAndLead(floor, newTerm);
+    if (mustRaise) void this.#raiseAndLead(raise, newTerm);
     if (role === "follower" && leader !== undefined) for (const listener of this.#followListeners) listener();
   }
 
   /** Reports the leadership after the raise, even if that fails. Until then, no proposal changes the state. */
-  async #raiseAndLead(floor: IndexFloor, ownTerm: number): Promise<void> {
+  async #raiseAndLead(raise: LeaderRaise, ownTerm: number): Promise<void> {
     const isLeader = (): boolean => this.status().role === "leader" && this.#term === ownTerm;
     try {
-      await this.#raise(floor, () => {
+      await this.#raise(raise, () => {
         if (!isLeader()) throw new LeadershipLostError();
       });
     } catch (error) {
@@ -530,10 +535,10 @@ export class RaftNode implements Consensus {
     if (isLeader()) this.#report(true, ownTerm);
   }
 
-  async #raise({ encodeRaise }: IndexFloor, requireLeadership: () => void): Promise<void> {
+  async #raise({ floor, encode }: LeaderRaise, requireLeadership: () => void): Promise<void> {
     const { machine, log } = this.#deps;
-    // The last entry is this term's no-op.
-    const raise = recoveryRaise(this.#core.status().lastIndex - 1);
+    // The last entry is this term's no-op. After a salvage, the floor is the end of the lost log.
+    const raise = recoveryRaise(this.#core.status().lastIndex - 1, this.#mayLackWrites ? floor : 0);
     if (raise === undefined) return;
 
     // The commit of the no-op appends the recovered configuration (R19).
@@ -542,11 +547,14 @@ export class RaftNode implements Consensus {
     requireLeadership();
 
     const state = { install: () => undefined, encode: () => machine.snapshot() };
-    const { committed } = await this.#install(state, plannerOf(raise.to), requireLeadership);
+    const { committed } = await this.#install(state, plannerOf(raise.to), {
+      requireLeadership,
+      isAfterLoss: true,
+    });
     await committed;
     requireLeadership();
-    await this.#append([{ type: entryType.command, data: encodeRaise(raise) }]);
-    this.#mayLackWrites = false;
+    await this.#append([{ type: entryType.command, data: encode(raise) }]);
+    this.#hasRaisedIndex = true;
     logRaise(log, raise);
   }
 

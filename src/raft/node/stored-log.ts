@@ -1,5 +1,5 @@
 import { must } from "../../lib/assert.ts";
-import { LogChains, type LogChecksum } from "../../domain/checksums/log-checksums.ts";
+import { forksOf, LogChains, type LogChecksum } from "../../domain/checksums/log-checksums.ts";
 import { logIndex, term } from "../../domain/log-index.ts";
 import { StorageError } from "../../lib/errors/storage-error.ts";
 import { entryType, type Configuration, type Entry, type LogEnd, type Server } from "../core/entry.ts";
@@ -116,6 +116,23 @@ export function* entriesAfter(store: LogStore, snapshot: LogEnd | undefined): Ge
     from = must(entries.at(-1), "an entry that is present is read").index + 1;
     yield* entries;
   }
+}
+
+/**
+ * Returns the entries that have changed the stored state from an index on, or `undefined` if a snapshot hides some.
+ * They throw `StorageError` "corrupt".
+ */
+export async function storedEntriesFrom(stores: Stores, from: number): Promise<Iterable<Entry> | undefined> {
+  const { store } = stores;
+  const { snapshot: stored } = await chooseSnapshot(stores);
+  const snapshot = stored ?? logStart;
+  const raise = forksOf(stored?.checksums ?? []).find((one) => one.from <= from && from <= one.through);
+  const index = logIndex(raise?.through ?? from - 1);
+
+  const hasTrailingLog = store.firstIndex <= index + 1 && store.termAt(snapshot.index) === snapshot.term;
+  if (index < snapshot.index && !hasTrailingLog) return undefined;
+  if (index >= snapshot.index && !continuesSnapshot(store, stored)) return [];
+  return entriesAfter(store, { index, term: store.termAt(index) ?? snapshot.term });
 }
 
 /** Returns the checksums of the stored log, through an index or its snapshot. Rejects with `StorageError` "corrupt". */

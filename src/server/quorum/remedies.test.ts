@@ -168,6 +168,17 @@ describe("empty servers beside one with a configuration", () => {
   });
 });
 
+test.each([
+  [true, "so fencing tokens keep rising", "snapshot diff"],
+  [false, "fencing tokens may repeat", "-raise-index"],
+])("a loss is reported whether or not the index is raised: %p", (HasRaisedIndex, fact, remedy) => {
+  const [found] = findingsOf([up("a", { MayLackWrites: true, HasRaisedIndex }), up("b"), up("c")]);
+  expect(found).toMatchObject({
+    Fact: expect.stringContaining(fact),
+    Remedy: expect.stringContaining(remedy),
+  });
+});
+
 test("a possible loss of writes precedes the other warnings", () => {
   const findings = findingsOf([up("a", { MayLackWrites: true }), up("b"), down("c")]);
   expect(findings.map(({ Kind }) => Kind)).toEqual(["writes-may-be-missing", "down"]);

@@ -56,9 +56,19 @@ function lostEntriesFindings({ responding }: ClusterFacts): readonly QuorumFindi
 function lostMajorityFindings({ leader }: ClusterFacts): readonly QuorumFinding[] {
   if (leader?.Report.MayLackWrites !== true) return [];
 
+  const loss = `${leader.Name} was elected after most voters had lost log entries`;
+  if (leader.Report.HasRaisedIndex) {
+    return [
+      finding("warning", "writes-may-be-missing", {
+        fact: `${loss}. Acknowledged writes may be missing. It has raised the index, so fencing tokens keep rising.`,
+        remedy: `Check your data, and restore what is missing from a backup: "proconsul snapshot diff FILE" shows the differences. A restart of ${leader.Name} or the next election ends this finding.`,
+      }),
+    ];
+  }
+
   return [
     finding("warning", "writes-may-be-missing", {
-      fact: `${leader.Name} was elected after most voters had lost their logs, and has not raised the index. Acknowledged writes may be missing, and fencing tokens may repeat.`,
+      fact: `${loss}, and has not raised the index. Acknowledged writes may be missing, and fencing tokens may repeat.`,
       remedy:
         'Raise the index: stop the applications that write, then run "proconsul snapshot save FILE" and "proconsul snapshot restore -raise-index FILE", with a management token if ACLs are on. ' +
         "That brings no write back. The next election ends this finding, but not the risk.",
@@ -224,7 +234,7 @@ function linkFindings({ responding }: ClusterFacts, from: RespondingServer): rea
 function lostWritesFindings({ Name, Report }: RespondingServer): readonly QuorumFinding[] {
   return (Report.LostWrites ?? []).map((path) =>
     finding("warning", "lost-writes", {
-      fact: `The cluster has lost acknowledged writes, probably because a server started from an old copy of its data directory, or from another recovery. ${Name} had them, and saved its state as ${path}.`,
+      fact: `The cluster has lost acknowledged writes, probably in a recovery, or because a server started from an old copy of its data directory. ${Name} had them, and saved its state as ${path}.`,
       remedy: `These commands need a leader, and a management token if ACLs are on. On ${Name}, "proconsul snapshot diff FILE" shows the differences, and "proconsul snapshot restore -kind=kv FILE" writes the keys back, also over newer values unless you select keys with -prefix. Then move the file away.`,
     }),
   );

@@ -191,6 +191,7 @@ export class ServerQuorum implements QuorumService {
       Diverged: status.isDiverged === true,
       Mismatches: this.#deps.verifier?.mismatches ?? [],
       MayLackWrites: status.mayLackWrites === true,
+      HasRaisedIndex: status.hasRaisedIndex === true,
       SkippedCommands: this.#deps.skipped?.types ?? [],
       Damage: status.damage?.message ?? "",
       DamageRepaired: status.damage?.isRepaired === true,

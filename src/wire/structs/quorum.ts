@@ -65,6 +65,7 @@ export const ServerReport = struct("ServerReport", {
   Repairing: bool,
   Diverged: bool,
   MayLackWrites: bool,
+  HasRaisedIndex: bool,
   SkippedCommands: list(uint),
   Damage: str,
   DamageRepaired: bool,

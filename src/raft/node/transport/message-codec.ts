@@ -341,10 +341,11 @@ function fromAppend(value: Infer<typeof appendRequest>): AppendEntriesRequest {
     entries: value.Entries ?? [],
     leaderCommit: logIndex(value.LeaderCommitIndex),
   };
-  const { RepairID: repairId, LeaseMs: leaseMs } = value;
+  const { RepairID: repairId } = value;
   if (repairId === null) return request;
+  const leaseMs = value.LeaseMs === 0 ? undefined : value.LeaseMs;
   if (value.CommitHint > 0) return { ...request, repairId, leaseMs, commitHint: logIndex(value.CommitHint) };
-  return leaseMs === 0 ? { ...request, repairId } : { ...request, repairId, leaseMs };
+  return leaseMs === undefined ? { ...request, repairId } : { ...request, repairId, leaseMs };
 }
 
 function fromSnapshot(value: Infer<typeof snapshotRequest>): InstallSnapshotRequest {

@@ -7,6 +7,9 @@ import { RpcError } from "../method.ts";
 import { mayRetry, mayRetrySave, RpcAbandonedError } from "../error-text.ts";
 import type { RetryRules } from "./retry-step.ts";
 
+/** Ends a write's retries at a deposed leader. Its sender repeats it, unless the caller has given it up. */
+export class ReturnedWriteError extends NoLeaderError {}
+
 /** One round through a datacenter's servers, each of which waits for a leader itself. */
 export const eachServerRules: RetryRules = { isRetryable: mayRetry, pace: "each-server" };
 
@@ -48,6 +51,7 @@ function mayGoToNextLeader(error: unknown, isIdempotent: boolean): boolean {
 }
 
 function mayHold(error: unknown, isIdempotent: boolean): boolean {
+  if (error instanceof ReturnedWriteError) return false;
   // As in Consul, a follower waits out the leader's write limit, and a client agent does not.
   if (error instanceof RpcError && hasCode(error, codes.tryLater)) return true;
   return mayGoToNextLeader(error, isIdempotent) || mayRetry(error, isIdempotent);

@@ -45,7 +45,8 @@ Refused: Older servers that this leader does not add as Raft peers.
 Disk: 'full' or 'stalled'; empty if the disk works.
 Repairing: True while the server withholds its vote until a leader has filled its log.
 Diverged: True while the server rejects a leader whose log contradicts its snapshot, as after an interrupted restore.
-MayLackWrites: True on a leader that was elected after most voters had lost their logs, until the index is raised.
+MayLackWrites: True on the first leader after most voters have lost log entries.
+HasRaisedIndex: True once this leader has raised the index after a loss or a recovery, so that fencing tokens keep rising.
 SkippedCommands: Types of the log commands that the server has skipped, because it does not support them.
 Damage: The latest damage of stored data that the server's process has found; empty if none.
 DiskShort: True while the server has only its reserve of disk space left.

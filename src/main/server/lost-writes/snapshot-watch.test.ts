@@ -1,10 +1,10 @@
 import { expect, test } from "bun:test";
-import { logIndex, term } from "../../domain/log-index.ts";
-import { stateMachine } from "../../fsm/state-machine.ts";
-import { ManualClock } from "../../lib/testing/manual-clock.ts";
-import { MemorySnapshotStore } from "../../raft/node/memory-snapshot-store.ts";
-import { setSystemMetadata } from "../../state/cluster/system-metadata.ts";
-import { StateStore } from "../../state/store/store.ts";
+import { logIndex, term } from "../../../domain/log-index.ts";
+import { stateMachine } from "../../../fsm/state-machine.ts";
+import { ManualClock } from "../../../lib/testing/manual-clock.ts";
+import { MemorySnapshotStore } from "../../../raft/node/memory-snapshot-store.ts";
+import { setSystemMetadata } from "../../../state/cluster/system-metadata.ts";
+import { StateStore } from "../../../state/store/store.ts";
 import { withSnapshotWatch } from "./snapshot-watch.ts";
 
 test.each([

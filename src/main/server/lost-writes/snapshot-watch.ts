@@ -1,16 +1,16 @@
 /** Notices when a leader's snapshot lacks entries that this server knows to be committed. */
-import { compareLogs } from "../../domain/checksums/compare-logs.ts";
-import type { LogChecksum } from "../../domain/checksums/log-checksums.ts";
-import type { LogEnd } from "../../raft/core/entry.ts";
-import type { Chunks, SnapshotStore } from "../../raft/node/snapshot-store.ts";
-import { findTermStarts, overwrites, type TermStarts } from "../../server/quorum/term-starts.ts";
-import { RecordSplitter } from "../../wire/snapshot/record-splitter.ts";
+import { compareLogs } from "../../../domain/checksums/compare-logs.ts";
+import type { LogChecksum } from "../../../domain/checksums/log-checksums.ts";
+import type { LogEnd, SnapshotMetadata } from "../../../raft/core/entry.ts";
+import type { Chunks, SnapshotStore } from "../../../raft/node/snapshot-store.ts";
+import { findTermStarts, overwrites, type TermStarts } from "../../../server/quorum/term-starts.ts";
+import { RecordSplitter } from "../../../wire/snapshot/record-splitter.ts";
 
 export interface SnapshotWatchDeps {
   /** Returns the newest committed entry, if a snapshot with this end may lack it. */
   committedAtRisk(end: LogEnd): LogEnd | undefined;
   /** Returns the checksums of the committed log, if a snapshot with this end would replace the state. */
-  replacedChecksums(end: LogEnd): Promise<readonly LogChecksum[]>;
+  replacedChecksums(end: SnapshotMetadata): Promise<readonly LogChecksum[]>;
   /** Saves the state, unless `historyId` is given and the state has another. */
   save(from: number, historyId?: string): Promise<void>;
 }

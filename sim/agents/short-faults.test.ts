@@ -1,0 +1,105 @@
+/** With the default timing, a fault of a few seconds deposes the leader. That must cost no write and no voter. */
+import { expect, setDefaultTimeout, test } from "bun:test";
+import { must } from "../../src/lib/assert.ts";
+import type { SimHost } from "../cluster/host.ts";
+import { SimCluster } from "./cluster.ts";
+import { http } from "./http.ts";
+import { timeoutMs } from "./testing/suites.ts";
+
+setDefaultTimeout(timeoutMs);
+
+const consensusOf = ({ core }: SimHost) => must(core?.consensus, "the server runs");
+
+function start(seed = 1): { cluster: SimCluster; old: SimHost; others: SimHost[] } {
+  const cluster = new SimCluster({ seed, plan: { serverCount: 3, stepMs: 0, raftMultiplier: 5 } }).start();
+  cluster.network.hasTcpBackoff = true;
+  cluster.pass(12_000);
+  const old = cluster.leader;
+  return { cluster, old, others: cluster.servers.filter((one) => one !== old) };
+}
+
+const cuts = ["from", "both"].flatMap((direction) =>
+  [2_200, 4_000].flatMap((cutMs) => ["follower", "client"].map((place) => ({ direction, cutMs, place }))),
+);
+
+/** Cuts the leader off from the other servers, and sends three writes through one agent meanwhile. */
+function writeDuringCut({ direction, cutMs, place }: (typeof cuts)[number], { givesUp = false } = {}) {
+  const { cluster, old, others } = start();
+  const host = place === "client" ? cluster.client : others[0]!;
+  const put = (key: string, body: string, signal?: AbortSignal) =>
+    http(host, `PUT /v1/kv/${key}`, { body, ...(signal && { signal }) });
+  cluster.run(() => put("warm", ""));
+
+  for (const { address } of others) {
+    cluster.network.cut(old.address, address);
+    if (direction === "both") cluster.network.cut(address, old.address);
+  }
+  cluster.scheduler.after(cutMs, undefined, () => cluster.network.heal());
+
+  const write = async (delayMs: number): Promise<string> => {
+    const key = `after-${delayMs}`;
+    await cluster.sleep(delayMs);
+    if (givesUp) await Promise.race([put(key, "old", cluster.timeout(900)), cluster.sleep(1_000)]);
+    const { status } = await put(key, "new");
+    await cluster.sleep(12_000);
+    return `${status} ${(await http(host, `GET /v1/kv/${key}?raw&consistent`)).text}`;
+  };
+  const results = cluster.run(() => Promise.all([0, 50, 200].map(write)));
+  return { results, isDeposed: cluster.leader !== old };
+}
+
+test.each(cuts)(
+  "a write that was given up stays undone: a cut $direction of $cutMs ms, at a $place",
+  (cut) => {
+    expect(writeDuringCut(cut, { givesUp: true })).toEqual({
+      results: Array(3).fill("200 new"),
+      isDeposed: true,
+    });
+  },
+);
+
+test.each(cuts.filter(({ cutMs }) => cutMs < 3_000))(
+  "a write whose caller waits is repeated: a cut $direction, at a $place",
+  (cut) => {
+    expect(writeDuringCut(cut)).toEqual({ results: Array(3).fill("200 new"), isDeposed: true });
+  },
+);
+
+test.each([1, 2, 3])("a pause of the leader within a restore causes no election, seed %d", (seed) => {
+  const { cluster, old } = start(seed);
+  cluster.run(() => http(old, "PUT /v1/kv/a", { body: "backup" }));
+  const { state } = cluster.run(() => consensusOf(old).snapshot());
+  cluster.run(() => http(old, "PUT /v1/kv/a", { body: "later" }));
+
+  const { term } = cluster;
+  {
+    using _ = old.store?.watches.onReplaced(() => old.stall(4_000));
+    cluster.run(() => consensusOf(old).restore(state));
+  }
+  cluster.pass(3_000);
+  const values = cluster.servers.map((one) => cluster.run(() => http(one, "GET /v1/kv/a?raw&stale")).text);
+  expect([values, cluster.term]).toEqual([["backup", "backup", "backup"], term]);
+
+  // The short timeout returns with the end of the restore.
+  old.stall(600_000);
+  cluster.pass(2_000);
+  expect(cluster.term).toBeGreaterThan(term);
+});
+
+test.each([1, 2, 3])("a leader that returns after its removal votes within seconds, seed %d", (seed) => {
+  const { cluster, old, others } = start(seed);
+  const voterCount = (): number =>
+    consensusOf(others[0]!)
+      .status()
+      .servers.filter(({ voter }) => voter).length;
+  old.stall(22_000);
+  cluster.pass(22_000);
+  expect(voterCount()).toBe(2);
+
+  cluster.pass(7_000);
+  expect(voterCount()).toBe(3);
+  const survivor = others.find((one) => one !== cluster.leader)!;
+  others.find((one) => one !== survivor)!.crash(false);
+  cluster.pass(2_000);
+  expect(cluster.run(() => http(survivor, "PUT /v1/kv/a")).status).toBe(200);
+});

@@ -1,0 +1,35 @@
+import { expect, test } from "bun:test";
+import { deregisterCommand, registerCommand } from "../../../fsm/catalog/catalog-commands.ts";
+import { commandType } from "../../../fsm/command.ts";
+import { kvHistoryCommand } from "../../../fsm/kv/history-commands.ts";
+import { encodeCommand } from "../../../fsm/propose.ts";
+import { KeyHistoryCommand } from "../../../wire/kv/history.ts";
+import { DeregisterRequest, HealthCheck, RegisterRequest } from "../../../wire/structs/catalog.ts";
+import { NodeService } from "../../../wire/definitions/service.ts";
+import { isBookkeeping } from "./bookkeeping.ts";
+
+const check = (CheckID: string) => HealthCheck.make({ Node: "n", CheckID });
+const register = (fields: Partial<RegisterRequest>) =>
+  encodeCommand(registerCommand, RegisterRequest.make({ Node: "n", ...fields }));
+const deregister = (HasLeft: boolean) =>
+  encodeCommand(deregisterCommand, { ...DeregisterRequest.make({ Node: "n" }), HasLeft });
+const history = (Op: string) => encodeCommand(kvHistoryCommand, KeyHistoryCommand.make({ Op }));
+const Check = check("serfHealth");
+
+test.each([
+  ["a member's health", true, register({ Check })],
+  ["a server's registration", true, register({ Check, Service: NodeService.make({ ID: "consul" }) })],
+  ["a member that has left", true, deregister(true)],
+  ["a trim of the history", true, history("trim")],
+  ["coordinates", true, Uint8Array.of(commandType.coordinateBatch, 0x90)],
+  ["a node", false, register({})],
+  ["a check", false, register({ Check: check("disk") })],
+  ["a further check", false, register({ Check, Checks: [check("disk")] })],
+  ["a service", false, register({ Check, Service: NodeService.make({ ID: "web" }) })],
+  ["a deregistration", false, deregister(false)],
+  ["a purge", false, history("purge")],
+  ["a key", false, Uint8Array.of(commandType.kvs, 0x80)],
+  ["a malformed command", false, Uint8Array.of(commandType.register, 0xc1)],
+])("%s is bookkeeping: %p", (_, expected, command) => {
+  expect(isBookkeeping(command)).toBe(expected);
+});
