@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { unknownToken } from "../acl/access.ts";
 import { allowAll } from "../acl/authorizer.ts";
 import { mayOnly, testAccess } from "../acl/testing/kit.ts";
 import * as codes from "../domain/errors/codes.ts";
@@ -11,6 +12,7 @@ import { FakeCatalog, testAgent } from "./testing/kit.ts";
 /** Accepts only the valid tokens, and records the checks with which each instance first appears. */
 class GuardedCatalog extends FakeCatalog {
   readonly valid = new Set(["node", "web", "other"]);
+  readonly ended = new Set(["ended"]);
   readonly arrivals: string[][] = [];
 
   override call<Q, R>(method: RpcMethod<Q, R>, request: Q): Promise<R> {
@@ -20,6 +22,7 @@ class GuardedCatalog extends FakeCatalog {
     if (isNew && Service === null && Check !== null) {
       return Promise.reject(new RpcError(codes.unknownService.text));
     }
+    if (this.ended.has(Token)) return Promise.reject(unknownToken());
     if (!this.valid.has(Token)) return Promise.reject(new PermissionDeniedError());
     const reply = super.call(method, request);
     if (isNew && Service !== null) this.arrivals.push([...this.checks.keys()].toSorted());
@@ -32,7 +35,10 @@ const checkOf = (CheckID: string): CheckType =>
 
 /** Starts an agent with the service `web` and its separate checks. `tokens` has the token of each by its ID. */
 async function start({ web, ...tokens }: Record<string, string>, catalog = new GuardedCatalog()) {
-  const access = testAccess((token) => (catalog.valid.has(token) ? allowAll : mayOnly(() => false)));
+  const access = testAccess((token) => {
+    if (catalog.ended.has(token)) throw unknownToken();
+    return catalog.valid.has(token) ? allowAll : mayOnly(() => false);
+  });
   const service = {
     Name: "web",
     Port: 80,
@@ -82,6 +88,32 @@ test("a check with a valid token still registers a service whose token is refuse
   expect(world.catalog.arrivals).toEqual([["a"]]);
 });
 
+test("a check whose token has ended arrives with its service, and fails with that service's token", async () => {
+  await using world = await start({ web: "web", a: "ended", b: "other" });
+  expect(world.catalog.arrivals).toEqual([["a", "b"]]);
+  await world.fail("a");
+  expect(world.catalog.checks.get("a")?.Status).toBe("critical");
+  expect(world.agent.state.checks.get("a")).toMatchObject({ token: "ended", syncError: undefined });
+});
+
+test("a check whose token ends later keeps its listed instance up to date", async () => {
+  await using world = await start({ web: "web", a: "other" });
+  world.catalog.ended.add("other");
+  await world.fail("a");
+  expect(world.catalog.checks.get("a")?.Status).toBe("critical");
+  expect(world.agent.state.checks.get("a")?.syncError).toBeUndefined();
+});
+
+test.each(["bad", "ended", ""])(
+  "a check whose token has ended never takes the agent's, if its service has the token %p",
+  async (web) => {
+    await using world = await start({ web, a: "ended", b: "other" });
+    await world.fail("a");
+    await world.clock.pass(150_000);
+    expect(world.catalog.arrivals).toEqual([]);
+  },
+);
+
 test.each([
   { web: "web", a: "bad", b: "web", c: "other" },
   { web: "bad", a: "", b: "other", c: "other" },
@@ -118,6 +150,6 @@ test("an instance that the catalog has stays and is updated, although a check is
   await using world = await start({ web: "web", a: "bad" }, catalog);
   await world.fail("a");
   expect(catalog.services.get("web")?.Port).toBe(80);
-  // A check that named a token never borrows that of its service.
+  // A check whose own token still exists never borrows that of its service.
   expect(catalog.checks.get("a")?.Status).toBe("warning");
 });

@@ -79,7 +79,7 @@ export class NewInstances {
       .map(([id, row]) => ({ id, hasMoved: row.hasMoved, tokens: checkTokens(this.#deps, id, row) }));
 
     // The servers judge a single token themselves.
-    const isMixed = checks.some(({ tokens: [first] }) => first !== serviceToken);
+    const isMixed = checks.some(({ tokens: { first } }) => first !== serviceToken);
     for (const { id, tokens } of isMixed ? checks : []) {
       const denial = await tryTokens(tokens, denialOf);
       if (denial === undefined) continue;

@@ -1,5 +1,8 @@
 /** Log messages, counters and ACL denials of anti-entropy operations. */
+import { aclNotFound } from "../domain/errors/codes.ts";
+import { hasCode } from "../domain/errors/match.ts";
 import { PermissionDeniedError } from "../wire/rpc/method.ts";
+import type { CheckTokens } from "./registry/registration-token.ts";
 
 export type Denial = PermissionDeniedError | undefined;
 
@@ -14,17 +17,14 @@ export async function catchDenied(call: () => Promise<unknown>): Promise<Denial>
   }
 }
 
-/** Tries tokens until one is not denied. Returns the last denial if all are. */
+/** Tries the first token, and then the fallback if it applies. Returns the result of the last attempt. */
 export async function tryTokens(
-  tokens: readonly string[],
+  { first, fallback }: CheckTokens,
   attempt: (token: string) => Promise<Denial>,
 ): Promise<Denial> {
-  let denial: Denial;
-  for (const token of tokens) {
-    denial = await attempt(token);
-    if (denial === undefined) break;
-  }
-  return denial;
+  const denial = await attempt(first);
+  if (denial === undefined || fallback === undefined) return denial;
+  return fallback.after === "any-denial" || hasCode(denial, aclNotFound) ? attempt(fallback.token) : denial;
 }
 
 /** Messages for success and for an ACL denial. */

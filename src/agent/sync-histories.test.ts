@@ -164,37 +164,37 @@ async function runHistory(draw: Draw, record: Recorder): Promise<void> {
 
 test("seeded histories keep their RPCs, log lines and row marks", async () => {
   expect(await recordCases(60, runHistory)).toMatchInlineSnapshot(`
-    "690 Catalog.Deregister
+    "693 Catalog.Deregister
     18 Catalog.FailCheck
-    392 Catalog.NodeServiceList
-    3294 Catalog.Register
-    278 Health.NodeChecks
+    390 Catalog.NodeServiceList
+    3301 Catalog.Register
+    276 Health.NodeChecks
     36 acl.blocked.check.deregistration
-    88 acl.blocked.check.registration
+    86 acl.blocked.check.registration
     16 acl.blocked.node.registration
     29 acl.blocked.service.deregistration
-    100 acl.blocked.service.registration
-    433 caughtUp
-    199 error failed to sync remote state
+    103 acl.blocked.service.registration
+    432 caughtUp
+    197 error failed to sync remote state
     268 expire
-    387 info Deregistered check
-    288 info Deregistered service
-    1030 info Synced check
-    142 info Synced node info
-    1042 info Synced service
+    388 info Deregistered check
+    290 info Deregistered service
+    1033 info Synced check
+    143 info Synced node info
+    1041 info Synced service
     9000 marks
-    165 onDenied
-    202 onFullSync
+    166 onDenied
+    201 onFullSync
     210 onTokenUnknown
     36 warn Check deregistration blocked by ACLs
-    88 warn Check registration blocked by ACLs
+    86 warn Check registration blocked by ACLs
     17 warn Failed to report a failing check with the agent token
     16 warn Node info update blocked by ACLs
     29 warn Service deregistration blocked by ACLs
-    100 warn Service registration blocked by ACLs
-    669 warn Sync failed
+    103 warn Service registration blocked by ACLs
+    667 warn Sync failed
     19 warn The agent token cannot read all of this node's services in the catalog, so
     47 warn The catalog has this service without its named ports and AI block until all
-    2099c70fee8e25ac"
+    daa8cd3660e40f69"
   `);
 }, 30_000);

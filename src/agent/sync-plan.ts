@@ -77,7 +77,7 @@ export function planWrite(
   for (const [id, row] of state.checkRowsOf(entry.id)) {
     // A check that just moved here waits for its former service's write, which could overwrite this one.
     if (row.deleted || inFlight.has(id)) continue;
-    const isForeign = checkTokens(sources, id, row)[0] !== token;
+    const isForeign = checkTokens(sources, id, row).first !== token;
     const isCleared = clearance?.kind === "cleared" && clearance.checks.has(id);
     // A new instance takes all its checks along, also those that were denied earlier.
     if (!isCleared && (row.inSync || isForeign)) continue;

@@ -9,18 +9,29 @@ export function registrationToken({ token, fromConfig }: Origin, tokens: Omit<Ow
   return token || (fromConfig ? tokens.registration : "") || tokens.user;
 }
 
+export interface CheckTokens {
+  readonly first: string;
+  /** Token of the check's service, and the denials of `first` after which it is tried. */
+  readonly fallback?: { readonly token: string; readonly after: "any-denial" | "token-not-found" };
+}
+
 /**
- * Returns the tokens to try in turn for a check: that of `registrationToken`, and its service's if it named none.
+ * Returns the token of `registrationToken` for a check, and its service's as the fallback. A token that the check named
+ * gives way only once it has ended, so that removing its permission still stops the check's writes.
+ *
  * A damaged file has lost its token, so its check uses that of its service or node.
  */
 export function checkTokens(
   { state, tokens }: { readonly state: LocalState; readonly tokens: OwnTokens },
   id: string,
   origin: Origin,
-): readonly [string, ...string[]] {
+): CheckTokens {
   const service = state.services.get(state.ownerOf(id));
   const ofService = service && registrationToken(service, tokens);
-  if (origin.isDamaged === true) return [ofService ?? tokens.agent];
-  const own = registrationToken(origin, tokens);
-  return origin.token !== "" || ofService === undefined || ofService === own ? [own] : [own, ofService];
+  if (origin.isDamaged === true) return { first: ofService ?? tokens.agent };
+
+  const first = registrationToken(origin, tokens);
+  if (ofService === undefined || ofService === first) return { first };
+  const after = origin.token === "" ? "any-denial" : "token-not-found";
+  return { first, fallback: { token: ofService, after } };
 }
