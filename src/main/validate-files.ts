@@ -13,7 +13,6 @@ import { isCertifiedByServers } from "../runtime/tls/agent-tls.ts";
 import { OwnCertificates } from "./certificates/own-certificates.ts";
 import { conflictWarnings } from "./joining/file-findings.ts";
 import { reservedNameWarnings, type RequestedNames } from "../domain/certificates/dns-names.ts";
-import type { ReportedCertificate } from "../wire/structs/quorum.ts";
 
 type ValidVerdict = Extract<ConfigVerdict, { readonly kind: "valid" }>;
 
@@ -54,16 +53,6 @@ function describeFiles({ tls }: Config, stanzas: readonly string[]): string {
   return files.length === 0 ? "" : ` (${[...new Set(files)].join(", ")})`;
 }
 
-function mayStillWork({ Kind, Stanzas }: ReportedCertificate, config: Config): boolean {
-  // The runtime may pick the right one of several CAs with one name.
-  if (Kind === "ambiguous-issuer") return true;
-  if (config.server || Kind === "unusable") return false;
-
-  // Servers may trust more CAs than a client. A client whose RPC is plaintext presents no certificate for it.
-  const isPlaintext = !config.tls.internalRpc.verifyOutgoing && !isCertifiedByServers(config);
-  return Kind === "unknown-authority" || (isPlaintext && Stanzas?.join() === "tls.internal_rpc");
-}
-
 export function validate(
   paths: readonly string[],
   formatName: string,
@@ -77,10 +66,11 @@ export function validate(
   let facts: ReturnType<typeof migrationFactsOf> = {};
   const inspect = (config: Config): readonly string[] => {
     facts = migrationFactsOf(config);
-    return new OwnCertificates(config).report(systemClock.wallMs()).map((found) => {
-      const { Kind, Stanzas, Fact, Remedy } = found;
+    const [certificates, nowMs] = [new OwnCertificates(config), systemClock.wallMs()];
+    const certainFacts = certificates.certainFacts(nowMs);
+    return certificates.report(nowMs).map(({ Kind, Stanzas, Fact, Remedy }) => {
       const isRefused = Kind !== "expiring" && Kind !== "unreadable";
-      const isCertain = isRefused && !mayStillWork(found, config);
+      const isCertain = certainFacts.has(Fact);
       failsHandshakes ||= isCertain;
       const verb = isCertain ? "will" : "may";
       const outcome = isRefused ? `TLS handshakes ${verb} fail: ` : "";

@@ -10,8 +10,9 @@ export const validateCommand = defineCommand({
     $ {program} validate /etc/proconsul.d
 
 Pass all of the agent's files: a fragment alone does not pass. The exit code is 0 if the configuration is
-valid and 1 if not, also if TLS peers would refuse one of its certificates. Certificates that expire soon
-cause warnings. So do settings that conflict with those from "cluster init" or "cluster join".`,
+valid and 1 if not, also if these files show that TLS handshakes will fail. Problems that depend on the
+peers' settings cause warnings. So do certificates that expire soon, and settings that conflict with those
+from "cluster init" or "cluster join".`,
   flags: {
     "config-format": stringFlag("Read all files in this format, regardless of their extension: hcl or json."),
     quiet: boolFlag("Print nothing if the configuration is valid."),

@@ -69,7 +69,7 @@ test.each([
     /handshakes may fail: .*only one is tried/u,
   ],
   [{ ca_file: join(folder.path, "absent") }, /absent: no such file/u],
-  [{ ...foreign, verify_outgoing: true }, /handshakes will fail: .*Add its CA/u],
+  [{ ...foreign, verify_outgoing: true }, /handshakes may fail: .*Add its CA/u],
   [{ ...foreign, key_file: serverOnly.key_file }, /handshakes will fail: .*private key does not match/u],
   [{ ...foreign, cert_file: save("truncated") }, /handshakes will fail: .*will not start/u],
 ])("validate fails only where handshakes will: %#", (files, warning) => {
@@ -79,26 +79,75 @@ test.each([
   expect("failsHandshakes" in verdict).toBe(warning.source.includes("will fail"));
 });
 
-test("validate passes a client that lacks the CA of its own certificate", () => {
-  const more = { server: false, data_dir: folder.path, bind_addr: "127.0.0.1" };
-  const verdict = validate(
-    [save(JSON.stringify(settingsOf({ ...foreign, verify_outgoing: true }, more)))],
-    "json",
-  );
-  expect(verdict).toMatchObject({ warnings: [expect.stringContaining("handshakes may fail")] });
-  expect(verdict).not.toHaveProperty("failsHandshakes");
+const ended = { days: [-9, -1] } as const;
+const expired = filesOf(ended);
+const endedRoot = oddCertificate({ name: "ended", ...ended, extensions: [ext.authority()] });
+const endedMiddle = oddCertificate({ name: "middle", issuer: root, ...ended, extensions: [ext.authority()] });
+const underMiddle = oddCertificate({ issuer: endedMiddle });
+const endedChain = {
+  ca_file: save(root.cert),
+  cert_file: save(underMiddle.cert + endedMiddle.cert),
+  key_file: save(underMiddle.key),
+};
+
+/** Each use has one stanza with the files. */
+const uses = {
+  "plaintext client": (files) => ({ tls: { internal_rpc: files } }),
+  client: (files) => ({ tls: { internal_rpc: { ...files, verify_outgoing: true } } }),
+  "plaintext server": (files) => ({ server: true, tls: { internal_rpc: files } }),
+  server: (files) => ({
+    server: true,
+    tls: { internal_rpc: { ...files, verify_incoming: true, verify_outgoing: true } },
+  }),
+  HTTPS: (files) => ({ ports: { https: 8501 }, tls: { https: files } }),
+  "mutual HTTPS": (files) => ({
+    ports: { https: 8501 },
+    tls: { https: { ...files, verify_incoming: true } },
+  }),
+  gRPC: (files) => ({ ports: { grpc_tls: 8503 }, tls: { grpc: files } }),
+} satisfies Record<string, (files: object) => object>;
+type Use = keyof typeof uses;
+const everyUse = Object.keys(uses) as Use[];
+const served: Use[] = ["server", "HTTPS", "mutual HTTPS", "gRPC"];
+const verifying: Use[] = ["client", "server", "mutual HTTPS"];
+
+function validateSettings(settings: object): ReturnType<typeof validate> {
+  const file = save(JSON.stringify({ data_dir: folder.path, bind_addr: "127.0.0.1", ...settings }));
+  return validate([file], "json");
+}
+
+test.each<[problem: string, files: object, failing: Use[]]>([
+  ["another key", { ...foreign, key_file: serverOnly.key_file }, everyUse],
+  ["a key that the runtime does not load", filesOf({ extensions: [ext.usage(0x08)] }), everyUse],
+  ["no digitalSignature", unsigning, served],
+  ["only clientAuth", filesOf({ extensions: [ext.purposes("client")] }), served],
+  ["only anyExtendedKeyUsage", filesOf({ extensions: [ext.purposes("any")] }), served],
+  ["an unknown critical extension", filesOf({ extensions: [ext.raw("2a0304", "0500", true)] }), served],
+  ["an expired certificate", expired, served],
+  ["only an expired CA", filesOf({}, endedRoot), verifying],
+  ["only an expired CA of the peers", { ...filesOf({}), ca_file: save(endedRoot.cert) }, verifying],
+  ["an expired CA of its own", { ...filesOf({}, endedRoot), ca_file: save(endedRoot.cert + root.cert) }, []],
+  ["an expired intermediate", endedChain, []],
+  ["only serverAuth", serverOnly, []],
+  ["another CA", foreign, []],
+  ["a future certificate", filesOf({ days: [1, 400] }), []],
+])("validate fails for %s only where that is certain", (_, files, failing) => {
+  const verdicts = everyUse.map((use) => ({ use, verdict: validateSettings(uses[use](files)) }));
+  const usesWith = (field: string): Use[] =>
+    verdicts.filter(({ verdict }) => field in verdict).map(({ use }) => use);
+  expect(usesWith("warnings")).toEqual(everyUse);
+  expect(usesWith("failsHandshakes")).toEqual(failing);
+  expect(usesWith("refusals")).toContain("server");
 });
 
 test.each([
-  { name: "plaintext RPC", files: unsigning, https: -1, fails: false },
-  { name: "verify_outgoing", files: { ...unsigning, verify_outgoing: true }, https: -1, fails: true },
-  { name: "HTTPS", files: unsigning, https: 8501, fails: true },
-  { name: "another key", files: { ...unsigning, key_file: foreign.key_file }, https: -1, fails: true },
-])("validate fails for a client's certificate only if it is used: $name", ({ files, https, fails }) => {
-  const more = { server: false, data_dir: folder.path, bind_addr: "127.0.0.1", ports: { https } };
-  const verdict = validate([save(JSON.stringify(settingsOf(files, more)))], "json");
-  expect(verdict).toMatchObject({ warnings: [expect.stringContaining("TLS handshakes")] });
-  expect("failsHandshakes" in verdict).toBe(fails);
+  ["a client's certificate for HTTPS", { server: false, ports: { https: 8501 } }, /lacks clientAuth/u],
+  ["a server without its name", { server: true, verify_server_hostname: true }, /not valid for server\.dc1/u],
+])("validate only warns of %s", (_, more, warning) => {
+  const verdict = validateSettings({ ...more, tls: { defaults: { ...serverOnly, verify_outgoing: true } } });
+  expect(verdict).toMatchObject({ refusals: [expect.stringMatching(warning)] });
+  expect(verdict).toMatchObject({ refusals: [expect.stringContaining("handshakes may fail")] });
+  expect(verdict).not.toHaveProperty("failsHandshakes");
 });
 
 test("the metrics and the log cover the CA, and follow a reload", () => {

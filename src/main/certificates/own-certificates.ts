@@ -2,7 +2,7 @@
 import type { TlsReader } from "../../runtime/tls/material.ts";
 import type { Config } from "../../config/config.ts";
 import { expiryLevel, type MonitoredCertificate } from "../../domain/certificate-expiry.ts";
-import { DecodeError } from "../../lib/errors.ts";
+import { DecodeError, unlessThrown } from "../../lib/errors.ts";
 import {
   isCertifiedByServers,
   serverNameOf,
@@ -11,12 +11,14 @@ import {
 } from "../../runtime/tls/agent-tls.ts";
 import {
   checkCertificateSet,
+  expiredTrust,
+  leafDefects,
   type CertificateLifetime,
   type CertificateSet,
   type CertificateUse,
 } from "../../runtime/tls/certificate-set/check.ts";
 import { problem, type CertificateProblem } from "../../runtime/tls/certificate-set/problem.ts";
-import { readTlsFiles, TlsSetupError } from "../../runtime/tls/options.ts";
+import { readTlsFiles, tlsOptions, TlsSetupError } from "../../runtime/tls/options.ts";
 import { findSigningAuthority, usesRenewed } from "../../runtime/tls/signing-authority.ts";
 import type { ReportedCertificate } from "../../wire/structs/quorum.ts";
 import { renderSecond } from "../../wire/x509/check-issued.ts";
@@ -26,6 +28,8 @@ export type Stanza = "tls.internal_rpc" | "tls.https" | "tls.grpc";
 interface StanzaFiles {
   readonly stanza: Stanza;
   readonly use: CertificateUse;
+  /** True if the agent's own settings have it accept TLS connections with this certificate. */
+  readonly isServed: boolean;
   /** The server replaces the certificate of these files with its own. */
   readonly isRenewed: boolean;
   readonly set: CertificateSet | TlsSetupError;
@@ -96,6 +100,21 @@ export class OwnCertificates {
     return [...found.values()];
   }
 
+  /**
+   * Returns the facts of `report` that fail handshakes whatever the files of other agents and clients say. Those decide
+   * whether a client certificate or a name is required, and which CAs count.
+   */
+  certainFacts(nowMs: number): ReadonlySet<string> {
+    const problems = this.#files.flatMap(({ use, isServed, isRenewed, set }) => {
+      if (set instanceof TlsSetupError) return [fileProblem(set)].filter(({ kind }) => kind === "unusable");
+      return [
+        ...((isServed && !isRenewed) || !isLoadable(set) ? leafDefects(set, nowMs) : []),
+        ...(use.verifiesPeers === true ? expiredTrust(set, nowMs) : []),
+      ];
+    });
+    return new Set(problems.map(({ fact }) => fact));
+  }
+
   #expiring({ lifetimes }: StanzaVerdict, nowMs: number): readonly CertificateProblem[] {
     return lifetimes.flatMap((one) => {
       const level = this.#monitoring.isEnabled ? expiryLevel(one, this.#monitoring, nowMs) : undefined;
@@ -106,10 +125,7 @@ export class OwnCertificates {
   }
 
   #check({ stanza, use, set, isRenewed }: StanzaFiles, nowMs: number): StanzaVerdict {
-    if (set instanceof TlsSetupError) {
-      const wasRead = set.cause === undefined || set.cause instanceof DecodeError;
-      return { stanza, problems: [problem(wasRead ? "unusable" : "unreadable", set.message)], lifetimes: [] };
-    }
+    if (set instanceof TlsSetupError) return { stanza, problems: [fileProblem(set)], lifetimes: [] };
     const issued = stanza === "tls.internal_rpc" ? this.#tls?.given.issued : undefined;
     const ca = [...(set.ca ?? []), ...(issued?.serverAuthorities ?? [])];
     const isIssued = set.cert === undefined && issued !== undefined;
@@ -128,12 +144,25 @@ export class OwnCertificates {
   }
 }
 
+function fileProblem({ cause, message }: TlsSetupError): CertificateProblem {
+  const wasRead = cause === undefined || cause instanceof DecodeError;
+  return problem(wasRead ? "unusable" : "unreadable", message);
+}
+
+/** The runtime refuses to load some certificates, so the agent does not start even if it never presents them. */
+function isLoadable({ cert, key }: CertificateSet): boolean {
+  if (cert === undefined || key === undefined) return true;
+  const rules = { minVersion: "TLS_AUTO", cipherSuites: [] } as const;
+  return unlessThrown(TlsSetupError, () => tlsOptions(rules, { cert, key })) !== undefined;
+}
+
 function readStanzas(config: Config, readTls?: TlsReader): readonly StanzaFiles[] {
   const { tls, addresses } = config;
   // A listener's CAs verify its clients, which may trust other CAs.
   const listener = (name: "https" | "grpc"): StanzaFiles => ({
     stanza: `tls.${name}`,
     use: { roles: ["server"], verifiesPeers: tls[name].verifyIncoming },
+    isServed: true,
     isRenewed: usesRenewed(tls, name),
     set: read(tls[name], readTls),
   });
@@ -141,6 +170,7 @@ function readStanzas(config: Config, readTls?: TlsReader): readonly StanzaFiles[
     {
       stanza: "tls.internal_rpc",
       use: rpcUse(config),
+      isServed: config.server && (tls.internalRpc.verifyIncoming || tls.internalRpc.verifyOutgoing),
       isRenewed: usesRenewed(tls, "internalRpc"),
       set: read(tls.internalRpc, readTls),
     },

@@ -52,10 +52,7 @@ export function checkCertificateSet(
   nowMs: number,
 ): CertificateVerdict {
   const [leaf, ...sent] = parseAll(pemSections(set.cert ?? ""));
-  // The runtime skips a CA in the format of `openssl x509 -trustout`.
-  const trusted = parseAll(
-    (set.ca ?? []).flatMap(pemSections).filter(({ label }) => label !== "TRUSTED CERTIFICATE"),
-  );
+  const trusted = trustedIn(set);
 
   const chain = leaf === undefined ? { links: [], problems: [] } : buildChain(leaf, { sent, trusted, nowMs });
   const isAnchored = leaf !== undefined && chain.problems.every(({ kind }) => kind !== "unknown-authority");
@@ -75,6 +72,29 @@ export function checkCertificateSet(
     ...lifetimes.flatMap((one) => timeProblems(one, nowMs)),
   ];
   return { problems, lifetimes };
+}
+
+/**
+ * Returns the problems for which a client refuses a server's certificate, whichever CAs it trusts and whichever name it
+ * expects. A validity that has yet to begin is not among them, since it may begin before the certificate is used.
+ */
+export function leafDefects({ cert = "" }: CertificateSet, nowMs: number): readonly CertificateProblem[] {
+  const [leaf] = parseAll(pemSections(cert));
+  if (leaf === undefined) return [];
+  const { problems } = checkCertificateSet({ cert: leaf.toString() }, { roles: ["server"] }, nowMs);
+  return problems.filter(({ kind }) => kind !== "not-yet-valid");
+}
+
+/** Returns the expiry of each CA if all have expired, so that the set verifies no peer. */
+export function expiredTrust(set: CertificateSet, nowMs: number): readonly CertificateProblem[] {
+  const lifetimes = trustedIn(set).map((one) => lifetimeOf(one, true));
+  const isOver = lifetimes.every(({ endsMs }) => nowMs > endsMs);
+  return isOver ? lifetimes.flatMap((one) => timeProblems(one, nowMs)) : [];
+}
+
+/** The runtime skips a CA in the format of `openssl x509 -trustout`. */
+function trustedIn({ ca = [] }: CertificateSet): readonly X509Certificate[] {
+  return parseAll(ca.flatMap(pemSections).filter(({ label }) => label !== "TRUSTED CERTIFICATE"));
 }
 
 function parseAll(sections: ReturnType<typeof pemSections>): readonly X509Certificate[] {

@@ -26,10 +26,8 @@ export function* linkProblems(
     yield* depth === 0
       ? leafProblems(link)
       : authorityProblems(link, links.slice(0, depth), link === links.at(-1));
-    const missing = roles.filter((role) => link.roles?.includes(role) === false);
-    if (missing.length > 0) {
-      const names = missing.map((role) => `${role}Auth`).join(" and ");
-      yield problem("extended-key-usage", `the extended key usage of ${link.label} lacks ${names}`);
+    for (const role of roles.filter((one) => link.roles?.includes(one) === false)) {
+      yield problem("extended-key-usage", `the extended key usage of ${link.label} lacks ${role}Auth`);
     }
     for (const id of link.critical.filter((one) => !supportedCritical.has(one))) {
       yield problem("critical-extension", `${link.label} has the unsupported critical extension ${id}`);
