@@ -22,12 +22,12 @@ export interface Syscall {
   readonly end: number;
 }
 
-/** Returns a command prefix. It delays log writes by 100 ms, so that a response that does not wait overtakes them. */
-export function straceInto(file: string): readonly [string, ...string[]] {
+/** Returns a command prefix. Log writes are delayed by 100 ms, so that a response that does not wait overtakes them. */
+export function straceInto(file: string, { delaysWrites = true } = {}): readonly [string, ...string[]] {
   // The prefix skips a call that the architecture lacks.
   const calls = `--trace=?${Object.values(kinds).flat().join(",?")}`;
-  const delay = "--inject=pwrite64:delay_enter=100000";
-  return ["strace", "-D", "-f", "--seccomp-bpf", "-y", "-xx", "-s4096", `-o${file}`, calls, delay];
+  const delay = delaysWrites ? ["--inject=pwrite64:delay_enter=100000"] : [];
+  return ["strace", "-D", "-f", "--seccomp-bpf", "-y", "-xx", "-s4096", `-o${file}`, calls, ...delay];
 }
 
 /** Parses a growing trace file, each line once. */

@@ -10,6 +10,7 @@ export const blockingHelpers: readonly string[] = [
   "openTempDirectory",
   "readEndMarker",
   "readKnownVoters",
+  "readOwnFileNow",
   "readOptionalText",
   "readTextOrEmpty",
   "readTlsFiles",
@@ -91,6 +92,7 @@ export const blockingExceptions: readonly BlockingException[] = [
     functions: {
       "runtime/tls/material.ts": ["readTlsMaterial"],
       "runtime/data/config-reader.ts": ["the module", "stat", "bytes"],
+      "runtime/data/own-file.ts": ["readOwnFileNow"],
       "runtime/data/scratch-folder.ts": ["openTempDirectory", "Symbol.dispose"],
       "runtime/data/special-file.ts": ["isSpecialFile", "isDescriptorFolder"],
       "runtime/data/sync.ts": ["syncPathNow"],

@@ -45,7 +45,7 @@ export class AgentTokens {
       const text = await this.#file?.read();
       if (text !== undefined) this.#fromApi = readTokens(text);
     } catch (error) {
-      log.warn("unable to load persisted tokens", { error: messageOf(error) });
+      log.warn("unable to load persisted tokens", { file: "acl-tokens.json", error: messageOf(error) });
     }
   }
 

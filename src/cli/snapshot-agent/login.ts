@@ -10,7 +10,7 @@ import { pause } from "../../lib/async/pause.ts";
 import { BackupError } from "../../ports/backup-store.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
-import { decodeTextFile } from "../../lib/text/text-file.ts";
+import { decodeNamedFile } from "../../lib/text/text-file.ts";
 import type { CliHost } from "../host.ts";
 import type { SnapshotAgentConfig } from "./config.ts";
 
@@ -96,7 +96,7 @@ export class Login {
       const bearer =
         config.bearer_token_file === ""
           ? config.bearer_token
-          : decodeTextFile(await host.files.read(config.bearer_token_file));
+          : decodeNamedFile(config.bearer_token_file, await host.files.read(config.bearer_token_file));
       const request = { AuthMethod: config.auth_method, BearerToken: bearer.trim(), Meta: config.meta };
       const token = await logIn(new HttpClient(bounded, { ...settings, token: "" }), request);
       log.info("Logged in", { auth_method: config.auth_method, accessor_id: token.AccessorID });

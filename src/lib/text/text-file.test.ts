@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { decodeText, decodeTextFile } from "./text-file.ts";
+import { decodeNamedFile, decodeText, decodeTextFile } from "./text-file.ts";
 
 const text = '{"owner": "André 東京 😀"}\r\n';
 
@@ -54,6 +54,11 @@ test.each([
   { what: "an archive", bytes: Buffer.of(0x1f, 0x8b, 8, 0) },
 ])("$what is not a text file", ({ bytes }) => {
   expect(() => decodeTextFile(bytes)).toThrow("not a text file");
+});
+
+test("a named file's error begins with the name", () => {
+  expect(decodeNamedFile("a.token", Buffer.from("\ufeffa"))).toBe("a");
+  expect(() => decodeNamedFile("a.token", Buffer.from("a\0"))).toThrow(/^a\.token: not a text file/u);
 });
 
 test("a request body may end in a zero byte, as Consul allows after JSON", () => {

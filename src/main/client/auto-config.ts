@@ -18,6 +18,7 @@ import { renderSpiffeId } from "../../domain/spiffe.ts";
 import { parseToken } from "../../domain/token-text.ts";
 import { callOnce } from "../../rpc/single-call.ts";
 import { readTextIfExists, replaceFile } from "../../runtime/data/gossip-files.ts";
+import { readOwnFile } from "../../runtime/data/own-file.ts";
 import { AgentTls, type IssuedTls } from "../../runtime/tls/agent-tls.ts";
 import { autoConfigInitial } from "../../wire/rpc/auto-config-methods.ts";
 import { parseJsonText } from "../../wire/schema/parse-json.ts";
@@ -145,7 +146,7 @@ async function loadToken({ settings }: Config): Promise<string> {
 async function loadResponse({ config, clock, log }: AutoConfigDeps): Promise<AutoConfigResponse | undefined> {
   if (config.dataDir === undefined) return undefined;
   const path = join(config.dataDir, fileName);
-  const text = await readTextIfExists(path);
+  const text = await readOwnFile(path);
   if (text === undefined) return undefined;
 
   try {

@@ -37,5 +37,8 @@ test("the keyring file wins, unless it is damaged", async () => {
   expect(lines[0]).toContain("keyring file is damaged, using the key provided with -encrypt");
   expect(readFileSync(`${path}.damaged`, "utf8")).toBe('["cut');
   expect(await open(undefined)).toBe(other);
+
+  writeFileSync(path, "\0\0\0\0");
+  expect(await rejection(open(other))).toThrow(`${path}: not a text file`);
   rmSync(folder, { recursive: true });
 });

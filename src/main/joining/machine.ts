@@ -6,7 +6,7 @@ import { fileSchema } from "../../config/schema.ts";
 import { Settings, settingAt, withoutSetting, type SettingTree } from "../../config/settings.ts";
 import { findSources, parseSource, type ConfigSource } from "../../config/sources.ts";
 import { ProconsulError } from "../../lib/errors.ts";
-import { decodeTextFile } from "../../lib/text/text-file.ts";
+import { decodeNamedFile } from "../../lib/text/text-file.ts";
 import { fileConfigReader } from "../../runtime/data/config-reader.ts";
 import { createDirectory, writeOwned, type Access, type Account } from "../../runtime/joining/files.ts";
 import { withCurrentAddress } from "../../config/address/detected-address.ts";
@@ -62,7 +62,7 @@ export interface ConfigFiles {
 }
 
 export async function readOptional({ host }: SetupContext, path: string): Promise<string | undefined> {
-  return (await host.files.exists(path)) ? decodeTextFile(await host.files.read(path)) : undefined;
+  return (await host.files.exists(path)) ? decodeNamedFile(path, await host.files.read(path)) : undefined;
 }
 
 export async function readManagementToken(machine: Machine): Promise<string | undefined> {

@@ -32,6 +32,7 @@ test.each([
 
 test.each([
   ["serf/local.snapshot", "alive: a 10.0.0.1:8301\n", false],
+  ["serf/local.snapshot", "alive: a 10.0.0.1:8301\n\0\0", false],
   ["serf/local.snapshot", "alive: a 10.0.0.1:8301\nalive: b 10.0.0.2:8301\n", true],
   ["acl-tokens.json", "{}", true],
 ])("%s with %j is another cluster's data: %p", async (name, text, isForeign) => {

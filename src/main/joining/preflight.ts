@@ -3,11 +3,12 @@ import { join } from "node:path";
 import type { Config } from "../../config/config.ts";
 import { NetworkError } from "../../lib/errors/network-error.ts";
 import { hostPort, type NetAddress } from "../../lib/net.ts";
+import { readOwnFile } from "../../runtime/data/own-file.ts";
 import { markerPath } from "../../runtime/etcd/marker.ts";
 import { systemNet } from "../../runtime/net/system-net.ts";
 import { stopAgent } from "./local-agent.ts";
 import { foreignData, type LocalLog, type LogIdentity } from "./local-log.ts";
-import { packageDataDir, readOptional, SetupError, type Machine } from "./machine.ts";
+import { packageDataDir, SetupError, type Machine } from "./machine.ts";
 
 function listenersOf({ addresses, server }: Config): Record<"tcp" | "udp", readonly NetAddress[]> {
   const { serfLanBind, serfWanBind, rpcBind, dns, http, https, grpc, grpcTls } = addresses;
@@ -80,7 +81,7 @@ export function warnOfReadOnlyData({ hasUnit, dataDir, out }: Machine): void {
 
 async function hasGossiped(machine: Machine): Promise<boolean> {
   const { host, dataDir } = machine;
-  const members = (await readOptional(machine, join(dataDir, "serf/local.snapshot"))) ?? "";
+  const members = (await readOwnFile(join(dataDir, "serf/local.snapshot"))) ?? "";
   const addresses = new Set(Array.from(members.matchAll(/^alive: .* (\S+)$/gmu), ([, address]) => address));
   if (addresses.size > 1) return true;
   // These would override the new gossip key and tokens.

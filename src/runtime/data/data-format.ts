@@ -1,7 +1,7 @@
 /** The format mark, which stops a release on data of a later one. docs/internals/data-directory.md lists them. */
-import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { DataDirError, writeSmallFile } from "./data-dir.ts";
+import { readOwnFileNow } from "./own-file.ts";
 
 /** The format that this release writes. */
 export const dataFormat = 17;
@@ -18,7 +18,7 @@ export function refuseNewerFormat(format: number, file: string): void {
 /** Throws `DataDirError` if the directory has a newer format. Returns its mark, or 0 if it has no readable one. */
 export function checkDataFormat(dataDir: string): number {
   const file = markPath(dataDir);
-  const format = existsSync(file) ? Number(/^\s*(\d+)\s*$/u.exec(readFileSync(file, "utf8"))?.[1] ?? 0) : 0;
+  const format = Number(/^\s*(\d+)\s*$/u.exec(readOwnFileNow(file) ?? "")?.[1] ?? 0);
   refuseNewerFormat(format, file);
   return format;
 }

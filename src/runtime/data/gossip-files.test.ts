@@ -32,6 +32,13 @@ describe("a snapshot", () => {
     expect(readFileSync(path, "utf8")).toBe("c\nd\ne\n");
   });
 
+  test("is read despite zero bytes and half a character", async () => {
+    using tempDir = folder();
+    const path = join(tempDir.path, "local.snapshot");
+    writeFileSync(path, Buffer.from("a\nb\xc3\0", "latin1"));
+    expect(await openSnapshotFile(path, unexpected).read()).toBe("a\nb\ufffd\0");
+  });
+
   test("reports a failed write and continues", async () => {
     using tempDir = folder();
     writeFileSync(join(tempDir.path, "serf"), "");

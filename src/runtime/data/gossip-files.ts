@@ -10,6 +10,8 @@ import { messageOf, errnoOf } from "../../lib/errors.ts";
 import { FileError } from "../../lib/errors/file-error.ts";
 import type { KeyringFile, SnapshotFile } from "../../gossip/node/gossip-files.ts";
 import { decodeTextFile } from "../../lib/text/text-file.ts";
+import { goFileErrorMessage } from "./go-file-errors.ts";
+import { readOwnFile } from "./own-file.ts";
 import { syncAll, syncDirectory } from "./sync.ts";
 
 const folderMode = 0o700;
@@ -54,7 +56,7 @@ export function openSnapshotFile(path: string, report: (failure: FileError) => v
     });
   };
   return {
-    read: async () => (await readTextIfExists(path)) ?? "",
+    read: async () => (await readOwnFile(path)) ?? "",
     append: (text) => {
       const lines = waiting ?? [];
       lines.push(text);
@@ -82,19 +84,19 @@ export function openKeyringFile(path: string): KeyringFile {
       try {
         await replaceFile(path, { aside: `${path}.tmp`, text, mode: fileMode });
       } catch (cause) {
-        throw failureOf("Failed to write keyring file: ", cause);
+        throw failureOf(`Failed to write keyring file: ${path}: `, cause);
       }
     },
   };
 }
 
-/** Returns the file's text, or `undefined` if it does not exist. Rejects with `FileError`. */
+/** Reads a file that a user may have written. Returns `undefined` if it does not exist. Rejects with `FileError`. */
 export async function readTextIfExists(path: string): Promise<string | undefined> {
   try {
     return decodeTextFile(await readFile(path));
   } catch (cause) {
     if (errnoOf(cause) === "ENOENT") return undefined;
-    throw failureOf("", cause);
+    throw new FileError(goFileErrorMessage("open", path, cause), { cause });
   }
 }
 

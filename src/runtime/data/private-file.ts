@@ -1,9 +1,8 @@
 /** Persists a small file with secrets in the data directory. */
-import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { PrivateFile } from "../../agent/files.ts";
 import { DurableDirectory } from "./durable-folder.ts";
-import { ignoreMissing } from "./missing-file.ts";
+import { readOwnFile } from "./own-file.ts";
 import { Semaphore } from "../../lib/async/semaphore.ts";
 
 export function openPrivateFile(
@@ -22,7 +21,7 @@ export function openPrivateFile(
   // Concurrent replacements could end in any order.
   const writer = new Semaphore(1);
   return {
-    read: async () => (await readFile(path, "utf8").catch(ignoreMissing))?.trimEnd(),
+    read: async () => (await readOwnFile(path))?.trimEnd(),
     write: (text) =>
       writer.run(async () => {
         await folder.replace(path, text);

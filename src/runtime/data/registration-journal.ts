@@ -11,10 +11,12 @@
  */
 import { join } from "node:path";
 import { messageOf } from "../../lib/errors.ts";
+import { FileError } from "../../lib/errors/file-error.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { Log } from "../../lib/log.ts";
 import { ChangeFile } from "./change-file.ts";
 import type { Change } from "./change-record.ts";
+import { goFileErrorMessage } from "./go-file-errors.ts";
 import type { PendingWrites } from "./write-batcher.ts";
 
 /** Delay from a change to its checkpoint, in which later changes can join or replace it. */
@@ -46,7 +48,11 @@ export async function openRegistrationJournal(deps: RegistrationJournalDeps): Pr
     const file = new ChangeFile(path);
     const damaged = (): void =>
       deps.log.error("the registration journal is damaged: its latest changes are lost", { path });
-    return { file, changes: await file.recover(damaged) };
+    try {
+      return { file, changes: await file.recover(damaged) };
+    } catch (cause) {
+      throw new FileError(goFileErrorMessage("open", path, cause), { cause });
+    }
   };
   const [a, b] = await Promise.all([recover("registrations-a.journal"), recover("registrations-b.journal")]);
   const isAOlder = a.file.generation < b.file.generation;

@@ -3,10 +3,11 @@
  *
  * `etcd-log-id` holds the ID of the log in etcd that the server has used.
  */
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { StorageError } from "../../lib/errors/storage-error.ts";
 import { DurableDirectory } from "../data/durable-folder.ts";
+import { readOwnFileNow } from "../data/own-file.ts";
 import { foreignNames } from "../raft-store/foreign-log.ts";
 
 export function markerPath(dataDir: string): string {
@@ -51,8 +52,7 @@ export function refuseRaftData(dataDir: string): void {
 
 /** Returns `undefined` on the first start. */
 export function readLogId(dataDir: string): string | undefined {
-  const path = markerPath(dataDir);
-  const id = existsSync(path) ? readFileSync(path, "utf8").trim() : "";
+  const id = readOwnFileNow(markerPath(dataDir))?.trim();
   return id === "" ? undefined : id;
 }
 

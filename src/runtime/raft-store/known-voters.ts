@@ -3,10 +3,11 @@
  *
  * It lies outside `raft`, and so tells a server whose log is damaged or gone that it had one, and if others have too.
  */
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { StorageError } from "../../lib/errors/storage-error.ts";
 import { DurableDirectory } from "../data/durable-folder.ts";
+import { readOwnFileNow } from "../data/own-file.ts";
 import { logFolderOf } from "./log-folder.ts";
 import { tableName } from "./lmdb/stub.ts";
 import { manifestCopyName, manifestName } from "./segments/manifest.ts";
@@ -17,8 +18,8 @@ function pathOf(dataDir: string): string {
 
 /** Returns `undefined` if the server has never been a member, or only under data formats 1 to 6. */
 export function readKnownVoters(dataDir: string): readonly string[] | undefined {
-  const path = pathOf(dataDir);
-  return existsSync(path) ? (readFileSync(path, "utf8").match(/^[\w.:%[\]-]+:\d+$/gmu) ?? []) : undefined;
+  const text = readOwnFileNow(pathOf(dataDir));
+  return text === undefined ? undefined : (text.match(/^[\w.:%[\]-]+:\d+$/gmu) ?? []);
 }
 
 /** Rejects with the system's error. */

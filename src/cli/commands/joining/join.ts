@@ -1,5 +1,5 @@
 import { boolFlag, listFlag, optionalStringFlag } from "../../../lib/go/flag-table.ts";
-import { decodeTextFile } from "../../../lib/text/text-file.ts";
+import { decodeNamedFile, decodeTextFile } from "../../../lib/text/text-file.ts";
 import { CommandFailure, defineCommand, takeArgument } from "../../command.ts";
 import type { CliHost } from "../../host.ts";
 import { machineFlags, machineHelp, runSetup } from "./setup.ts";
@@ -12,7 +12,7 @@ async function readInvitation(host: CliHost, word: string, file: string | undefi
   // A terminal or a pipe may stay open after the invitation.
   const until = (text: string): boolean => findInvitation(text) !== undefined;
   if (word === "-" || file === "-") return decodeTextFile(await host.readStdin({ until }));
-  return file === undefined ? word : decodeTextFile(await host.files.read(file));
+  return file === undefined ? word : decodeNamedFile(file, await host.files.read(file));
 }
 
 export const clusterJoinCommand = defineCommand({

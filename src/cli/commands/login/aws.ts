@@ -11,7 +11,7 @@ import { findAwsRegion } from "../../../aws/profiles.ts";
 import { awsProblem, xmlText } from "../../../aws/replies.ts";
 import { awsFormHeaders, signAwsRequest, type AwsRequest } from "../../../aws/signature.ts";
 import { ProconsulError } from "../../../lib/errors.ts";
-import { decodeTextFile } from "../../../lib/text/text-file.ts";
+import { decodeNamedFile } from "../../../lib/text/text-file.ts";
 import type { VendorHost } from "../../../ports/vendor-host.ts";
 import { CommandFailure } from "../../command.ts";
 import type { CliHost } from "../../host.ts";
@@ -69,7 +69,7 @@ async function entityHeaders(
 export async function awsBearerToken(host: CliHost, flags: AwsFlagValues): Promise<string> {
   const sources: VendorHost = {
     environment: (name) => host.env[name] ?? "",
-    readFile: async (path) => decodeTextFile(await host.files.read(path)),
+    readFile: async (path) => decodeNamedFile(path, await host.files.read(path)),
     call: (call) => host.callVendor({ timeoutMs, ...call }),
     run: ({ argv }) => host.outputOf(argv),
     wallMs: () => host.clock.wallMs(),

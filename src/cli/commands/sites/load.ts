@@ -12,7 +12,7 @@ import { parseSitesFile, type SiteDefinition } from "../../../client/sites/sites
 import { parseToken } from "../../../domain/token-text.ts";
 import { ProconsulError } from "../../../lib/errors.ts";
 import { hidden } from "../../../lib/text/secret-text.ts";
-import { decodeTextFile } from "../../../lib/text/text-file.ts";
+import { decodeNamedFile, decodeTextFile } from "../../../lib/text/text-file.ts";
 import { CommandFailure, orFail, type CommandContext } from "../../command.ts";
 import type { CliFiles, CliHost } from "../../host.ts";
 import { timeoutMsOf, type SitesFlagValues } from "./flags.ts";
@@ -149,7 +149,7 @@ async function tokenOf(
   if (token_env) return required(sources.env[token_env] ?? "", `the variable ${token_env}`);
   if (!token_file) return "";
   const path = pathOf(token_file, sources);
-  return required(decodeTextFile(await sources.read(path)), `the token file ${path}`);
+  return required(decodeNamedFile(path, await sources.read(path)), `the token file ${path}`);
 }
 
 function pathOf(path: string, { env, folder }: Sources): string {

@@ -27,6 +27,14 @@ describe("records", () => {
     ["clock: 9007199254740991", "Failed to convert clock time: 9007199254740991"],
     ["constructor: 1", "Unrecognized snapshot line: constructor: 1"],
   ])("%p is skipped with the warning %p", (line, warning) => expect(parseRecord(line)).toBe(warning));
+
+  test("lines with zero bytes are skipped, also once a later start has ended them", () => {
+    const text = "alive: b 10.0.0.2:8301\nalive: b 10.0\0\0\n\0\0alive: c 10.0.0.3:8301\nclock: 4\n\0\0";
+    const snapshot = new SerfSnapshot({ text, rejoinAfterLeave: false });
+    expect(snapshot.previousNodes(seededRng(1), "a")).toEqual(["b/10.0.0.2:8301"]);
+    expect([snapshot.times.clock, snapshot.warnings]).toEqual([4, []]);
+    expect(lastAddressOf(text, "b")).toBe("10.0.0.2:8301");
+  });
 });
 
 describe("replay", () => {

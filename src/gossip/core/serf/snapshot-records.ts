@@ -37,9 +37,12 @@ export function zeroTimes(): Record<ClockKey, number> {
   return { clock: 0, "event-clock": 0, "query-clock": 0 };
 }
 
-/** Splits a file into lines. Drops the text after the last newline, which is a torn write. */
+/** Splits a file into lines. Drops torn writes: the text after the last newline, and lines with zero bytes. */
 export function completeLines(text: string): readonly string[] {
-  return text.split("\n").slice(0, -1);
+  return text
+    .split("\n")
+    .slice(0, -1)
+    .filter((line) => !line.includes("\0"));
 }
 
 /** Returns a line's record, a warning if the line is invalid, or `undefined` if it has no meaning. */
