@@ -1,4 +1,5 @@
 /** The agent: local registrations, their health checks, and anti-entropy with the catalog. */
+import { agentVersionKey } from "../domain/well-known-names.ts";
 import { within } from "../lib/async/pause.ts";
 import type { Access } from "../acl/access.ts";
 import { withPlainIds } from "../domain/local-ids.ts";
@@ -317,7 +318,7 @@ export class Agent {
 
 /** Adds the built-in keys to the configured metadata. */
 function withBuiltinMeta({ nodeMeta, version }: AgentSettings): Readonly<Record<string, string>> {
-  return { ...nodeMeta, "consul-network-segment": "", "consul-version": version };
+  return { ...nodeMeta, "consul-network-segment": "", [agentVersionKey]: version };
 }
 
 function ownNode(settings: AgentSettings): Pick<

@@ -6,6 +6,9 @@ export const gossipCheckId = "serfHealth";
 /** ID and name of the service registered for each server. */
 export const consulService = "consul";
 
+/** Key of the node metadata in which each agent reports its version. */
+export const agentVersionKey = "consul-version";
+
 /** Suffix appended to a service's name to name its sidecar proxy. */
 export const sidecarSuffix = "-sidecar-proxy";
 

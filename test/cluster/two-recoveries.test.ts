@@ -28,8 +28,14 @@ async function recoverSurvivor(cluster: Cluster) {
   const restart = ({ name, host }: ClusterAgent): ClusterAgent =>
     cluster.start({ name, host, args: ["-server", ...joins, ...fast(cluster), ...settings] });
 
+  await until("the CA", async () => (await first.send("/v1/connect/ca/roots")).text.includes("CERTIFICATE"));
   await write(first, "color", "first");
-  for (const one of all) await until("a complete log", () => isReady(one));
+  for (const one of all) {
+    await until(
+      "a complete log",
+      async () => (await get(one, "color", "&stale")) === "first" && isReady(one),
+    );
+  }
   await Promise.all(all.map((one) => one.end("SIGKILL")));
 
   writePeers([first]);

@@ -46,7 +46,7 @@ export const clusterKeys = [
   ["autopilot.min_quorum", "uint", 0, inAutopilot("min-quorum"), "AutopilotMinQuorum",
     "Minimum number of servers that dead server cleanup leaves."],
   ["autopilot.server_stabilization_time", "duration", "10s", inAutopilot("server-stabilization-time"), "AutopilotServerStabilizationTime",
-    "Time for which a new server must be healthy before it becomes a voter."],
+    "Time for which a new server must be healthy before it becomes a voter. The third voter does not wait."],
   ["autopilot.disable_upgrade_migration", "bool", unset, inAutopilot("disable-upgrade-migration"), "AutopilotDisableUpgradeMigration",
     "Promotes servers of a new version at once, even with `upgrade_version_tag`."],
   ["autopilot.redundancy_zone_tag", "string", unset, inAutopilot("redundancy-zone-tag"), "AutopilotRedundancyZoneTag",

@@ -1,4 +1,5 @@
 /** Builds a server's leader components: autopilot and the leader's background tasks. */
+import { agentVersionKey } from "../../domain/well-known-names.ts";
 import type { Config } from "../../config/config.ts";
 import type { PeerStreamAcceptor } from "../../grpc/peer-stream.ts";
 import { serfLanDefaults } from "../../gossip/core/serf/options.ts";
@@ -294,6 +295,6 @@ function coordinateLimits({ settings }: Config): CoordinateBatchLimits {
 function ownNode({ config, version }: ServerDeps): Pick<RegisterRequest, "TaggedAddresses" | "NodeMeta"> {
   return {
     TaggedAddresses: config.addresses.tagged,
-    NodeMeta: { ...config.nodeMeta, "consul-network-segment": "", "consul-version": version },
+    NodeMeta: { ...config.nodeMeta, "consul-network-segment": "", [agentVersionKey]: version },
   };
 }

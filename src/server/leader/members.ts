@@ -7,7 +7,7 @@
 import { isSameValue } from "../../lib/collections/same-value.ts";
 import type { Member, MemberStatus } from "../../ports/members.ts";
 import { hostPort } from "../../lib/net.ts";
-import { consulService, gossipCheckId } from "../../domain/well-known-names.ts";
+import { agentVersionKey, consulService, gossipCheckId } from "../../domain/well-known-names.ts";
 import { parseServer, unsyncedTag, type ServerInfo } from "../../wire/gossip/agent-tags.ts";
 import { DeregisterRequest, HealthCheck, Node, RegisterRequest } from "../../wire/structs/catalog.ts";
 import { NodeService } from "../../wire/definitions/service.ts";
@@ -206,7 +206,7 @@ function isOutdated(member: Member, node: Node): boolean {
 /** Returns the fields that a node has until its agent's first sync. */
 function initialFields({ member, ownNode }: MemberFacts): NonNullable<MemberFacts["ownNode"]> {
   const build = /\d+\.\d+\.\d+/.exec(member.tags["build"] ?? "")?.[0] ?? "";
-  return ownNode ?? { TaggedAddresses: null, NodeMeta: { "consul-version": build } };
+  return ownNode ?? { TaggedAddresses: null, NodeMeta: { [agentVersionKey]: build } };
 }
 
 /** Updates the ID and the address. The other fields belong to the agent, whose own write may already be in the log. */

@@ -6,6 +6,7 @@ import { encodeCommand } from "../../../fsm/propose.ts";
 import { KeyHistoryCommand } from "../../../wire/kv/history.ts";
 import { DeregisterRequest, HealthCheck, RegisterRequest } from "../../../wire/structs/catalog.ts";
 import { NodeService } from "../../../wire/definitions/service.ts";
+import { CaRequest } from "../../../wire/structs/connect-ca.ts";
 import { isBookkeeping } from "./bookkeeping.ts";
 
 const check = (CheckID: string) => HealthCheck.make({ Node: "n", CheckID });
@@ -14,6 +15,8 @@ const register = (fields: Partial<RegisterRequest>) =>
 const deregister = (HasLeft: boolean) =>
   encodeCommand(deregisterCommand, { ...DeregisterRequest.make({ Node: "n" }), HasLeft });
 const history = (Op: string) => encodeCommand(kvHistoryCommand, KeyHistoryCommand.make({ Op }));
+const ca = (Op: string) =>
+  encodeCommand({ type: commandType.ca, codec: CaRequest, apply: () => undefined }, CaRequest.make({ Op }));
 const Check = check("serfHealth");
 
 test.each([
@@ -22,7 +25,10 @@ test.each([
   ["a member that has left", true, deregister(true)],
   ["a trim of the history", true, history("trim")],
   ["coordinates", true, Uint8Array.of(commandType.coordinateBatch, 0x90)],
-  ["a node", false, register({})],
+  ["an agent's node", true, register({ NodeMeta: { "consul-version": "1.16.4" } })],
+  ["a certificate's serial number", true, ca("increment-provider-serial")],
+  ["a new root certificate", false, ca("set-roots-config")],
+  ["an external node", false, register({})],
   ["a check", false, register({ Check: check("disk") })],
   ["a further check", false, register({ Check, Checks: [check("disk")] })],
   ["a service", false, register({ Check, Service: NodeService.make({ ID: "web" }) })],

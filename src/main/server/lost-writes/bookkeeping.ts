@@ -1,5 +1,6 @@
-/** Recognizes the commands that a leader writes without a request, and that its successor writes again if needed. */
+/** Recognizes the commands that the cluster writes without a caller's request, and writes again if it needs them. */
 import {
+  agentVersionKey,
   consulService,
   gossipCheckId,
   healthRecordingKeys,
@@ -15,6 +16,7 @@ import { gatewayVirtualIpsKey, virtualIpsKey } from "../../../state/mesh/virtual
 import { KeyHistoryCommand } from "../../../wire/kv/history.ts";
 import { MsgpackReader } from "../../../wire/msgpack/reader.ts";
 import { RegisterRequest } from "../../../wire/structs/catalog.ts";
+import { CaRequest } from "../../../wire/structs/connect-ca.ts";
 import { SystemMetadataRequest } from "../../../wire/structs/operator.ts";
 import { serverTokenKey } from "../../../server/acl/local-access.ts";
 
@@ -44,13 +46,16 @@ function isLeaderCommand(type: number, body: MsgpackReader): boolean {
     case commandType.coordinateBatch:
     case commandType.leaderAnnouncement:
     case commandType.stateCheckpoint:
+    case commandType.caLeaf:
       return true;
+    case commandType.ca:
+      return CaRequest.decode(body).Op === "increment-provider-serial";
     case commandType.systemMetadata:
       return leaderKeys.has(SystemMetadataRequest.decode(body).Entry?.Key ?? "");
     case commandType.kvHistory:
       return leaderHistoryOps.has(KeyHistoryCommand.decode(body).Op);
     case commandType.register:
-      return isMemberHealth(RegisterRequest.decode(body));
+      return isMemberUpdate(RegisterRequest.decode(body));
     case commandType.deregister:
       return deregisterCommand.codec.decode(body).HasLeft === true;
     default:
@@ -58,7 +63,8 @@ function isLeaderCommand(type: number, body: MsgpackReader): boolean {
   }
 }
 
-function isMemberHealth({ Check, Checks, Service }: RegisterRequest): boolean {
-  const isServerOrNone = Service === null || Service.ID === consulService;
-  return Check?.CheckID === gossipCheckId && (Checks ?? []).length === 0 && isServerOrNone;
+/** Matches the leader's update of a member's health, and an agent's update of its node, which follows each start. */
+function isMemberUpdate({ Check, Checks, Service, NodeMeta }: RegisterRequest): boolean {
+  if ((Checks ?? []).length > 0 || (Service !== null && Service.ID !== consulService)) return false;
+  return Check === null ? NodeMeta?.[agentVersionKey] !== undefined : Check.CheckID === gossipCheckId;
 }
