@@ -55,6 +55,11 @@ export function jsonCodec<T>(parser: Parser<T> = (value) => value as T): LossyCo
   return {
     edit: (bytes) => {
       const text = decoder.decode(bytes);
+      const plain = parse(parseJson(text));
+      if (jsonOf(plain) === text) {
+        return { value: plain, encode: (changed) => rewrite(bytes, jsonOf(changed)) };
+      }
+
       const parsed = parseJson(text);
       // Each tree is built before the next step can change its objects.
       const stored = toTree(parsed, text);
@@ -63,13 +68,11 @@ export function jsonCodec<T>(parser: Parser<T> = (value) => value as T): LossyCo
       linkToStored(seen, stored);
 
       const encode = (changed: T): Uint8Array => {
-        // Throws for invalid UTF-8, which the update would corrupt.
-        strictDecoder.decode(bytes);
         const wanted = toTree(changed, jsonOf(changed));
         const merged = keepUnseen({ stored, seen, wanted }, "all");
         // A field that the parser reads under another name would undo the change.
         const isFaithful = merged === wanted.source || isSameValue(reread(merged), reread(wanted.source));
-        return encoder.encode(isFaithful ? merged : keepUnseen({ stored, seen, wanted }, "digits"));
+        return rewrite(bytes, isFaithful ? merged : keepUnseen({ stored, seen, wanted }, "digits"));
       };
       return { value, encode };
     },
@@ -80,6 +83,12 @@ export function jsonCodec<T>(parser: Parser<T> = (value) => value as T): LossyCo
     },
     decode: (bytes) => parse(parseJson(decoder.decode(bytes))),
   };
+}
+
+/** Throws if `stored` has invalid UTF-8, which the update would corrupt. */
+function rewrite(stored: Uint8Array, text: string): Uint8Array {
+  strictDecoder.decode(stored);
+  return encoder.encode(text);
 }
 
 /** Accepts a parser's result that cannot be stored as it is. */

@@ -1,6 +1,4 @@
 /** A JSON document as a tree, which links a parser's result to the stored text. */
-/// <reference lib="es2024.collection" />
-/// <reference lib="es2026.json" />
 
 export interface JsonNode {
   readonly kind: "list" | "object" | "scalar";
@@ -18,6 +16,8 @@ export interface JsonNode {
   dropped?: readonly (readonly [string, JsonNode])[] | "unknown";
 }
 
+const noChildren: ReadonlyMap<string, JsonNode> = new Map();
+
 const keepDigits = (_: string, value: unknown, context?: { source?: string }): unknown =>
   typeof value === "number" ? JSON.rawJSON(context?.source ?? "") : value;
 
@@ -28,8 +28,8 @@ export function toTree(value: unknown, json: string): JsonNode {
 function toNode(value: unknown, json: unknown): JsonNode {
   if (typeof json !== "object" || json === null || JSON.isRawJSON(json)) {
     const source = JSON.stringify(json);
-    const text = JSON.stringify(JSON.parse(source));
-    return { kind: "scalar", source, text, object: undefined, children: new Map() };
+    const text = JSON.isRawJSON(json) ? JSON.stringify(Number(source)) : source;
+    return { kind: "scalar", source, text, object: undefined, children: noChildren };
   }
 
   const kind = Array.isArray(json) ? "list" : "object";
@@ -51,7 +51,9 @@ export function joinJson(kind: JsonNode["kind"], entries: readonly (readonly [st
 }
 
 export function walk(node: JsonNode): JsonNode[] {
-  return [node, ...[...node.children.values()].flatMap(walk)];
+  const nodes = [node];
+  for (const { children } of nodes) for (const child of children.values()) nodes.push(child);
+  return nodes;
 }
 
 /** Sets `stored` and `dropped` throughout `root`, the parser's result. */
@@ -69,7 +71,10 @@ export function linkToStored(root: JsonNode, storedRoot: JsonNode): void {
       );
     }
 
-    const places = stored?.kind === "list" ? matchStored(seen, stored, byObject) : stored?.children;
+    const places =
+      stored?.kind === "list" && stored.text !== seen.text
+        ? matchStored(seen, stored, byObject)
+        : stored?.children;
     for (const [name, child] of seen.children) link(child, places?.get(name));
   };
   link(root, storedRoot);

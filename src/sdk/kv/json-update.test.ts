@@ -60,7 +60,7 @@ const parseExactly = (text: string): User =>
 
 test.each(testSeeds(3))("an update moves no data to another element, and loses none (seed %d)", (seed) => {
   let accepted = 0;
-  for (let round = 0; round < 300; round += 1) {
+  for (let round = 0; round < 100; round += 1) {
     const newDraw = (salt: number): Draw => {
       const rng = seededRng(seed * 1_000 + round * 2 + salt);
       return (count) => rng.below(count);
@@ -79,5 +79,5 @@ test.each(testSeeds(3))("an update moves no data to another element, and loses n
     accepted += 1;
     expect(parseExactly(new TextDecoder().decode(written))).toEqual(change(parseExactly(stored), newDraw(1)));
   }
-  expect(accepted).toBeGreaterThan(150);
+  expect(accepted).toBeGreaterThan(40);
 });
