@@ -12,4 +12,11 @@ for (const name of forwarded) process.on(name, () => child.kill(name));
 
 const launcher = fileURLToPath(new URL("proconsul", import.meta.url));
 const child = spawn("/bin/sh", [launcher, ...process.argv.slice(2)], { stdio: "inherit" });
-child.on("exit", (code, signal) => process.exit(signal === null ? code : 128 + constants.signals[signal]));
+child.on("exit", (code, signal) => {
+  // A supervisor tells a clean stop from a failure by the signal. Process 1 survives it.
+  if (signal === "SIGINT" || signal === "SIGTERM" || signal === "SIGHUP") {
+    process.removeAllListeners(signal);
+    process.kill(process.pid, signal);
+  }
+  process.exit(signal === null ? code : 128 + constants.signals[signal]);
+});

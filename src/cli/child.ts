@@ -23,6 +23,14 @@ export function exitError(end: ChildEnd): string | undefined {
   }
 }
 
+/** The names in `ChildEnd`. */
+const signalNames: Readonly<Record<InterruptSignal, string>> = {
+  SIGHUP: "hangup",
+  SIGINT: "interrupt",
+  SIGQUIT: "quit",
+  SIGTERM: "terminated",
+};
+
 /**
  * Signal handling for a command with child processes. The first signal stops the command, which then terminates its
  * child. Later signals are forwarded to that child.
@@ -50,6 +58,13 @@ export class Interrupts implements Disposable {
     const isGraceful = await terminate(child.tree, { clock: this.#clock, cause: this.#cause, beforeKill });
     this.#child = undefined;
     return isGraceful;
+  }
+
+  /** Returns the first interrupt, if a child died of a signal that `terminate` sends for it. */
+  causeOf(end: ChildEnd): InterruptSignal | undefined {
+    const cause = this.#cause;
+    if (cause === undefined || end.kind !== "signal") return undefined;
+    return end.signal === signalNames[cause] || end.signal === signalNames.SIGTERM ? cause : undefined;
   }
 
   [Symbol.dispose](): void {

@@ -102,7 +102,7 @@ describe.if(haveLinux())("output", () => {
       using scene = new Scene(agent.url);
       const lock = shell(scene, `${fullPipe} exec "$0" lock -verbose b 'echo >ran; exec sleep 600' >&3 2>&3`);
       await until("the job runs", () => scene.read("ran") !== "");
-      expect(await lock.end("SIGTERM")).toBe(2);
+      expect(await lock.end("SIGTERM")).toBe("SIGTERM");
     },
     slowMs,
   );

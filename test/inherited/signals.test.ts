@@ -85,6 +85,18 @@ describe.if(haveLinux() && haveProgram("env", [...careless, "true"]))(
     );
 
     test(
+      "lock releases its lock and ends by the SIGTERM of which its job died",
+      async () => {
+        using scene = new Scene(agent.url);
+        const lock = scene.start("env", ...careless, program, "lock", "d", "echo held && sleep 600 && true");
+        await lock.prints("held");
+        expect(await lock.end("SIGTERM")).toBe("SIGTERM");
+        expect(await read("session/list")).toEqual([]);
+      },
+      slowMs,
+    );
+
+    test(
       "SIGTERM ends a command that has no handler",
       async () => {
         const silent = createServer().listen(0, "127.0.0.1");

@@ -294,7 +294,7 @@ Cleanup succeeded
       },
     });
     expect(signals).toEqual(["SIGINT", "SIGTERM"]);
-    expect(outcome).toMatchObject({ exit: 2, stderr: "Error running handler: signal: terminated\n" });
+    expect(outcome.stderr).toBe("Error running handler: signal: terminated\n(ended by SIGINT)");
     expect(outcome.stdout).toContain(
       "Shutdown triggered, killing child\nTerminating child pid 7\nChild terminated\n",
     );
@@ -331,6 +331,37 @@ Cleanup succeeded
         },
       });
       expect({ code: outcome.exit, stderr: outcome.stderr }).toEqual({ code, stderr });
+    },
+  );
+
+  test.each([
+    { when: "before", flags: [], signal: "terminated", result: "SIGTERM" },
+    { when: "after", flags: [], signal: "terminated", result: "SIGTERM" },
+    { when: "never", flags: [], signal: "terminated", result: 2 },
+    { when: "with a loss", flags: [], signal: "terminated", result: 2 },
+    { when: "before", flags: [], signal: "killed", result: 2 },
+    { when: "before", flags: [], signal: "segmentation fault", result: 2 },
+    { when: "before", flags: ["-child-exit-code=false"], signal: "terminated", result: 0 },
+  ])(
+    "SIGTERM $when, $flags and a child's signal $signal give $result",
+    async ({ when, flags, signal, result }) => {
+      const { promise: ended, resolve } = Promise.withResolvers<ChildEnd>();
+      const die = (): void => resolve({ kind: "signal", signal });
+      let stop = (): void => undefined;
+      const outcome = await runFake(["lock", ...flags, "p", "a"], {
+        ...lockAgent(({ target }) => {
+          if (when === "after" && target.includes("release=")) stop();
+          const isLost = when === "with a loss" && /[?&]index=/u.test(target);
+          return isLost ? { status: 404, headers: index } : undefined;
+        }),
+        child: (_, { interrupt }) => {
+          stop = () => interrupt("SIGTERM");
+          if (when === "with a loss") return { ended, signalled: () => setImmediate(() => [stop(), die()]) };
+          setImmediate(when === "before" ? stop : die);
+          return { ended, signalled: die };
+        },
+      });
+      expect(/\(ended by (\w+)\)/u.exec(outcome.stderr)?.[1] ?? outcome.exit).toBe(result);
     },
   );
 

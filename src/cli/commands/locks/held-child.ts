@@ -29,6 +29,8 @@ export type HeldEnd =
       readonly problem: string;
       /** "unstarted" if there was no process. */
       readonly status: number | "signal" | "unstarted";
+      /** As for "stopped". A signal to a whole process group can end the child before it reaches this process. */
+      readonly ended?: Promise<ChildEnd> | undefined;
     };
 
 export function logVerbose(context: Context, text: string): void {
@@ -69,10 +71,11 @@ export async function holdAndRun(
   const first = await unlessAborted(ended, [interrupts.stop, lost]);
   if (first !== undefined && !interrupts.stop.aborted) {
     // Ctrl-C or the OOM killer can end the shell first. Its job must not outlast the lock.
-    if (first.status === "signal") await interrupts.terminate(child);
+    const isGone = first.status !== "signal" || (await interrupts.terminate(child));
     logVerbose(context, "Child terminated, releasing lock");
     const { problem, status } = first;
-    return problem === undefined ? { kind: "succeeded" } : { kind: "failed", problem, status };
+    if (problem === undefined) return { kind: "succeeded" };
+    return { kind: "failed", problem, status, ended: isGone ? child.ended : undefined };
   }
 
   logVerbose(context, lost.aborted ? "Lock lost, killing child" : "Shutdown triggered, killing child");

@@ -15,6 +15,7 @@ import { clientFlags, connect, serverFlags, tenancyFlags } from "../../client-fl
 import { CommandFailure, defineCommand, orFail, type CommandContext } from "../../command.ts";
 import { boolFlag, durationFlag, intFlag, optionalIntFlag, stringFlag } from "../../../lib/go/flag-table.ts";
 import { messageOf } from "../../../lib/errors.ts";
+import type { ChildEnd } from "../../host.ts";
 import { withProgress } from "../../output/progress.ts";
 import { childFlags, holdAndRun, logVerbose, requireChild, type HeldEnd } from "./held-child.ts";
 import { shellJobWords } from "./job-words.ts";
@@ -103,9 +104,9 @@ async function probeAgent(client: HttpClient): Promise<void> {
   }
 }
 
-async function hasSucceeded(end: HeldEnd): Promise<boolean> {
-  if (end.kind !== "stopped") return end.kind === "succeeded";
-  return end.ended !== undefined && exitError(await end.ended) === undefined;
+/** Returns `undefined` if the child did not start, or had to be killed. */
+async function childEndOf(end: HeldEnd): Promise<ChildEnd | undefined> {
+  return end.kind === "succeeded" ? { kind: "exit", code: 0 } : await end.ended;
 }
 
 async function releaseLock(context: Context, lock: SharedLock): Promise<void> {
@@ -126,7 +127,9 @@ export const lockCommand = defineCommand({
 The child finds the lock's fencing token in PROCONSUL_LOCK_TOKEN. If the lock is lost, or on an interrupt, the
 child and its descendants receive SIGTERM and, 5 seconds later, SIGKILL. If the agent stops responding, both
 happen before anyone else can acquire the lock. With -n the lock is a semaphore with several holders. The ACL
-token, if any, requires write access to the prefix. Proconsul servers grant the lock in order of arrival.`,
+token, if any, requires write access to the prefix. Proconsul servers grant the lock in order of arrival.
+
+If the child dies of a signal that this command passed on, the command releases the lock and ends by that signal.`,
   exitCodes: {
     0: "the child exited with 0 while the lock was held",
     1: "error, or the lock was not acquired",
@@ -155,7 +158,7 @@ token, if any, requires write access to the prefix. Proconsul servers grant the 
     // The token is set even if empty, so that the child does not inherit that of an outer lock.
     const env = { CONSUL_LOCK_HELD: "true", PROCONSUL_LOCK_TOKEN: lock.token?.toString() ?? "" };
     const stdin = { kind: context.flags["pass-stdin"] ? "inherit" : "none" } as const;
-    let hasFailed = true;
+    let childEnd: ChildEnd | undefined;
     if (interrupts.stop.aborted) context.err("Shutdown triggered during lock acquisition");
     else {
       const words = context.flags.shell ? shellJobWords(context.host, request.words) : request.words;
@@ -163,10 +166,17 @@ token, if any, requires write access to the prefix. Proconsul servers grant the 
       // After a pause of this process, the child's exit may be seen before the overdue deadline.
       lock.checkDeadline();
       if (lost.aborted) context.err(`Lock lost: ${messageOf(lost.reason)}`);
-      hasFailed = lost.aborted || !(await hasSucceeded(end));
+      else childEnd = await childEndOf(end);
     }
 
     await releaseLock(context, lock);
-    return hasFailed && context.flags["child-exit-code"] ? 2 : 0;
+    if (!context.flags["child-exit-code"]) return 0;
+    if (childEnd === undefined) return 2;
+    const signal = interrupts.causeOf(childEnd);
+    if (signal === undefined) return exitError(childEnd) === undefined ? 0 : 2;
+
+    // A supervisor takes death by its own signal for a clean stop.
+    interrupts[Symbol.dispose]();
+    return await context.host.endBy(signal);
   },
 });
