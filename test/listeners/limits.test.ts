@@ -91,7 +91,8 @@ test("keys with dot segments cannot be written, but can be read and deleted", as
     const response = await put(`/v1/kv/${key}`, "x");
     expect([response.status, await response.text()]).toEqual([
       400,
-      'Keys with a segment "." or ".." are refused by agent configuration',
+      'Keys with a segment "." or ".." are refused by agent configuration: ' +
+        `to create "${decodeURIComponent(key)}", set http_config.reject_kv_path_traversal = false`,
     ]);
     expect((await fetch(`${agent.httpUrl}/v1/kv/${key}`)).status).toBe(404);
     expect((await fetch(`${agent.httpUrl}/v1/kv/${key}`, { method: "DELETE" })).status).toBe(200);

@@ -4,5 +4,13 @@ import type { Release } from "./verdict.ts";
 export const lastRelease: Release = {
   commit: "27299f661",
   tests: 1001,
-  failures: [],
+  failures: [
+    {
+      suite: "test/listeners/limits",
+      reason: "the refusal of a dot segment named neither the key nor the setting, which now follow its text",
+      tests: {
+        "keys with dot segments cannot be written, but can be read and deleted": "reject_kv_path_traversal",
+      },
+    },
+  ],
 };

@@ -16,7 +16,10 @@ export async function refuseConsul(
 ): Promise<void> {
   if ((await get(apiRoute("GET /v1/agent/version"))).header("x-proconsul-version") !== undefined) return;
   if ((await get(apiRoute("GET /v1/status/coordination"))).status !== 404) return;
-  throw new UnsupportedError(`a Consul agent would ignore ${subject}: use an agent that runs Proconsul`);
+  throw new UnsupportedError(
+    `a Consul agent would ignore ${subject}: use an agent that runs Proconsul. ` +
+      "A proxy in front of it must pass GET /v1/status/coordination",
+  );
 }
 
 /** Must precede a request with such a parameter. Rejects like `refuseConsul` or `HttpClient.request`. */

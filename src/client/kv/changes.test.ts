@@ -9,7 +9,7 @@ interface Sent {
   readonly operations: readonly { readonly KV: { readonly Verb: string; readonly Key: string } }[];
 }
 
-/** Fake agent that rejects any transaction touching a key in `stale`. */
+/** Fake agent that rejects any transaction touching a key in `stale`, or one with a `..` segment. */
 function agentOf(stale: ReadonlySet<string>): { readonly client: HttpClient; readonly sent: Sent[] } {
   const sent: Sent[] = [];
   const send = async ({ target, body }: HttpRequest): ReturnType<HttpClient["request"]> => {
@@ -22,9 +22,11 @@ function agentOf(stale: ReadonlySet<string>): { readonly client: HttpClient; rea
     const Errors = operations.flatMap(({ KV }, OpIndex) =>
       stale.has(KV.Key) ? [{ OpIndex, What: `${KV.Key} is stale` }] : [],
     );
-    const reply = isTransaction ? JSON.stringify({ Results: null, Errors }) : "true";
+    const isInvalid = operations.some(({ KV }) => KV.Key.includes("/../"));
+    const answer = isTransaction ? JSON.stringify({ Results: null, Errors }) : "true";
+    const reply = isInvalid ? "invalid key" : answer;
     return {
-      status: Errors.length > 0 ? 409 : 200,
+      status: isInvalid ? 400 : Errors.length > 0 ? 409 : 200,
       index: undefined,
       indexText: undefined,
       header: () => undefined,
@@ -82,5 +84,20 @@ test("sends oversized and TTL changes individually, in order", async () => {
     "/v1/kv/large?cas=0",
     "/v1/kv/short?cas=0&ttl=1500ms",
     "/v1/txn",
+  ]);
+});
+
+test("a refused key with a dot segment does not block the others", async () => {
+  const { client, sent } = agentOf(new Set());
+  const keys = ["a/1", "a/../b", "a/./c", "a/2", "a/3"];
+  const steps = keys.map((key): KvStep => [put(key)]);
+  const outcomes = (await Array.fromAsync(kvChange(client, steps))).flat();
+
+  expect(outcomes.map(({ refusal }) => refusal ?? "")).toEqual(["", "invalid key", "", "", ""]);
+  expect(sent.map(({ operations }) => operations.map(({ KV }) => KV.Key).join())).toEqual([
+    "a/1",
+    "a/../b",
+    "a/./c",
+    "a/2,a/3",
   ]);
 });

@@ -3,6 +3,7 @@
  * rest.
  */
 import * as wireResponses from "../../wire/api/responses.ts";
+import { hasDotSegment } from "../../domain/kv-limits.ts";
 import { toBase64 } from "../../lib/bytes/base64.ts";
 import { StatusError } from "../http/errors.ts";
 import { parseExactJson } from "../../lib/text/exact-json.ts";
@@ -75,10 +76,12 @@ async function* writeSteps(
 
   for (const step of steps) {
     const size = step.reduce((sum, change) => sum + sizeOf(change), 0);
-    if (size > bodyBytesMax || step.some(needsPlainWrite)) {
+    const isPlain = size > bodyBytesMax || step.some(needsPlainWrite);
+    if (isPlain || step.some(mayFailTransaction)) {
       if (batch.length > 0) yield await transact(client, batch);
       [batch, operations, bytes] = [[], 0, 0];
-      yield [await changeSingly(client, step).catch((error: unknown) => asRefusal(step, error))];
+      const writing = isPlain ? changeSingly(client, step).then((one) => [one]) : transact(client, [step]);
+      yield await writing.catch((error: unknown) => [asRefusal(step, error)]);
       continue;
     }
 
@@ -97,6 +100,11 @@ async function* writeSteps(
 /** Consul's transactions cannot set a TTL. */
 function needsPlainWrite(change: KvChange): boolean {
   return change.kind === "put" && change.ttlMs !== undefined && change.item === undefined;
+}
+
+/** An agent may refuse a whole transaction for one such key. A path would not carry it unchanged. */
+function mayFailTransaction({ kind, key }: KvChange): boolean {
+  return kind === "put" && hasDotSegment(key);
 }
 
 /**

@@ -6,7 +6,9 @@ import { inNamespace } from "../../wire/rpc/namespaces.ts";
 import { CoordinationWorld as World } from "../testing/coordination-world.ts";
 
 const Key = "app/../x";
-const refusal = '400 Keys with a segment "." or ".." are refused by agent configuration';
+const refusal =
+  '400 Keys with a segment "." or ".." are refused by agent configuration: ' +
+  'to create "app/../x", set http_config.reject_kv_path_traversal = false';
 
 /** Writes the key past the HTTP API, as a Consul agent does. */
 function store(world: World, namespace = ""): Promise<unknown> {

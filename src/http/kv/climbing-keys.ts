@@ -1,5 +1,6 @@
 /** Keeps new keys with a `.` or `..` segment out of the store: a tool that maps keys to files would follow them. */
-import type { ByteString } from "../../lib/bytes/byte-string.ts";
+import { displayText, type ByteString } from "../../lib/bytes/byte-string.ts";
+import { quoteGo } from "../../lib/go/quote.ts";
 import { hasDotSegment } from "../../domain/kv-limits.ts";
 import { kvVerb } from "../../domain/kv-verbs.ts";
 import { kvsGet } from "../../wire/rpc/methods.ts";
@@ -32,7 +33,11 @@ async function requireStored(request: RoutedRequest, ops: readonly KeyOperation[
   for (const op of ops) {
     const name = JSON.stringify([op.Namespace, op.Key]);
     if (op.Verb === "sequence" || !(stored.has(name) || (await isStored(request, op)))) {
-      throw new HttpError(400, 'Keys with a segment "." or ".." are refused by agent configuration');
+      throw new HttpError(
+        400,
+        'Keys with a segment "." or ".." are refused by agent configuration: ' +
+          `to create ${quoteGo(displayText(op.Key))}, set http_config.reject_kv_path_traversal = false`,
+      );
     }
     stored.add(name);
   }

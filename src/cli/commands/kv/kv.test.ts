@@ -322,6 +322,7 @@ describe("keys with a TTL", () => {
     const { exit, stderr, sent } = await runFake(argv, agent(404));
     expect([exit, sent.filter(({ method }) => method === "PUT")]).toEqual([1, []]);
     expect(stderr).toContain("a Consul agent would ignore");
+    expect(stderr).toContain("A proxy in front of it must pass GET /v1/status/coordination");
   });
 
   test.each(writes)("pass with %s %s where the probe is blocked", async (...argv) => {
