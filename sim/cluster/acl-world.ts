@@ -63,7 +63,7 @@ export function simAclWorld(deps: AclWorldDeps): AclWorld {
       done((rpc) => rpc.call(aclPolicySet, { ...write, Policy: AclPolicy.make(policy) })),
     makeToken: (ID) => {
       const ACLToken = AclToken.make({ Policies: [{ ID, Name: "" }] });
-      return done((rpc) => rpc.call(aclTokenSet, { ...write, ACLToken, Create: true }));
+      return done((rpc) => rpc.call(aclTokenSet, { ...write, ACLToken, Create: true, RemoveName: false }));
     },
     deleteToken: (TokenID) => done((rpc) => rpc.call(aclTokenDelete, { ...write, TokenID })),
     use: async (request) => {

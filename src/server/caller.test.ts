@@ -129,7 +129,7 @@ async function longToken(): Promise<{ access: LocalAccess; secret: string; revok
   const setToken = (given: Partial<AclToken>): Promise<AclToken> =>
     server.call(
       { ...methods.aclTokenSet, namespace: "a" },
-      { ...sender, Create: false, ACLToken: AclToken.make(given) },
+      { ...sender, Create: false, RemoveName: false, ACLToken: AclToken.make(given) },
     );
   const { AccessorID, SecretID: secret } = await setToken({ Policies: [{ ID, Name }] });
   const access = new LocalAccess({ store, clock, settings: testAccess(() => allowAll).settings });

@@ -1,5 +1,5 @@
 import { completeWork } from "../lib/async/sliced-work.ts";
-import { replicatedAdditions } from "./stored-additions.ts";
+import { replicatedAdditions, storedAdditions } from "./stored-additions.ts";
 import { expect, mock, test } from "bun:test";
 import { VersionGate } from "../wire/gossip/version-gate.ts";
 import { propose, proposeEncoded, type GatedConsensus } from "../fsm/propose.ts";
@@ -202,6 +202,15 @@ test.each<[string, (log: GatedConsensus) => Promise<unknown>]>([
   expect(
     VersionGate.ofCandidate(self, "dc1").findLoss("join", () => replicatedAdditions(store)),
   ).toBeUndefined();
+});
+
+test("the remedy for a token's name is the command that removes it", async () => {
+  const { store, consensus } = open();
+  const Tokens = [AclToken.make({ AccessorID: ID, SecretID: ID, Name: "t" })];
+  await proposeAcl(consensus, aclWrites.setTokens, { Tokens });
+  expect([...storedAdditions(store)].map(({ remedy }) => remedy)).toEqual([
+    'Run "proconsul acl token update -accessor-id=ID -name=".',
+  ]);
 });
 
 test("a Raft peer that gossip does not know blocks only the first addition", async () => {

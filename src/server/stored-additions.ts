@@ -34,6 +34,7 @@ export interface StoredAddition {
 type RemovableAddition = StoredAddition & { readonly remedy: string };
 
 const removeField = "Remove the newer field, or delete the object that has it.";
+const removeName = 'Run "proconsul acl token update -accessor-id=ID -name=".';
 
 function* additionsIn<T>(
   rows: Iterable<T>,
@@ -116,7 +117,8 @@ export function* scanAdditions(scope: Scope): SlicedItems<RemovableAddition> {
     ({ ID }) => `service ${quoteGo(ID)}`,
   );
   yield* additionsIn(checks.all(scope), HealthCheck, ({ CheckID }) => `check ${quoteGo(CheckID)}`);
-  yield* additionsIn(aclTokens.all(scope), AclToken, ({ AccessorID }) => `token ${AccessorID}`);
+  const tokens = additionsIn(aclTokens.all(scope), AclToken, ({ AccessorID }) => `token ${AccessorID}`);
+  for (const one of tokens) yield one?.kind === "the field Name" ? { ...one, remedy: removeName } : one;
 }
 
 /** Yields the commands in the log, which a peer must replay. */

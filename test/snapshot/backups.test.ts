@@ -264,6 +264,15 @@ test("a deleted policy returns with a new ID, and its roles and tokens regain it
   expect((await run(line, snapshot)).stdout).toEndWith("Nothing was changed.\n");
 });
 
+test("a restore removes a name that a token got after the backup", async () => {
+  const id = await field("PUT acl/token", "AccessorID", { Description: "unnamed" });
+  const snapshot = await save();
+  await api(`PUT acl/token/${id}`, { Name: "later", Description: "unnamed" });
+
+  expect((await run("snapshot restore -kind=acl-token -yes S", snapshot)).exit).toBe(0);
+  expect(JSON.parse(await api(`GET acl/token/${id}`))).not.toHaveProperty("Name");
+});
+
 test("a restore skips a deleted token that is about to expire, and restores the others", async () => {
   const [brief, lasting] = await Promise.all(
     ["90s", "1h"].map((ExpirationTTL) => field("PUT acl/token", "AccessorID", { ExpirationTTL })),

@@ -1,5 +1,6 @@
 /** Generic CRUD for tokens, policies, roles, auth methods and binding rules. */
 import { call } from "../http/api.ts";
+import { UnsupportedError } from "../http/errors.ts";
 import { read } from "../http/indexed-read.ts";
 import {
   toAclAuthMethod,
@@ -164,6 +165,19 @@ export async function aclUpdate<Row>(
   { key, row }: { readonly key: string; readonly row: AclRequest<Row> },
 ): Promise<Row> {
   return kind.toRow(await client.json({ ...kind.item("PUT", key), json: filled(row) }));
+}
+
+/** Like `aclUpdate`, in which an empty name keeps the stored one. Rejects with `UnsupportedError` if it stays. */
+export async function aclUpdateWithoutName(
+  client: HttpClient,
+  { key, row }: { readonly key: string; readonly row: AclRequest<AclToken> },
+): Promise<AclToken> {
+  const json = { ...filled(row), Name: "" };
+  const token = toAclToken(await client.json({ ...aclTokens.item("PUT", key), json }));
+  if (token.Name === "") return token;
+  throw new UnsupportedError(
+    "the agent kept the token's name, and applied the rest: use an agent of this release",
+  );
 }
 
 /** Deletes a row. Rejects with status 404 for a missing auth method or binding rule. */

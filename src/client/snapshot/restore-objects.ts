@@ -150,7 +150,12 @@ function planPair({ saved, live }: Pair, context: PairContext): Planned | undefi
   if (live === undefined) {
     return { action: "create", note: rules.hasGeneratedId ? "with a new ID" : "", body };
   }
-  return { action: "update", note: paths.join(", "), body };
+  // A token keeps a name that its update omits.
+  return {
+    action: "update",
+    note: paths.join(", "),
+    body: paths.includes("Name") ? { Name: "", ...body } : body,
+  };
 }
 
 /** Returns what a client would write. Links go by name, since a recreated policy or role has a new ID. */

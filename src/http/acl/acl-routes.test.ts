@@ -1,18 +1,23 @@
 import { describe, expect, test } from "bun:test";
 import { AclWorld, rootSecret } from "../../server/acl/testing/kit.ts";
+import { testPool } from "../../server/testing/kit.ts";
+import { withWriteGate } from "../../wire/rpc/additions.ts";
 import { createAclRoutes } from "./acl-routes.ts";
 import { createAclTemplateRoutes } from "./acl-template-routes.ts";
 import { testApp } from "../testing/app.ts";
 
 /** Returns a function that sends requests with the root token. `isOff` disables ACLs. */
-async function setup(isOff = false): Promise<(line: string, body?: string | Uint8Array) => Promise<Answer>> {
+async function setup(
+  isOff = false,
+  pool = testPool,
+): Promise<(line: string, body?: string | Uint8Array) => Promise<Answer>> {
   const world = await AclWorld.open();
   const app = testApp({
     routes: [
       ...createAclRoutes({ access: isOff ? undefined : world.context.access }),
       ...createAclTemplateRoutes((_, handle) => handle),
     ],
-    context: { rpc: world.server, nodeName: "agent-1" },
+    context: { rpc: withWriteGate(world.server, { pool, datacenter: "dc1" }), nodeName: "agent-1" },
   });
   return async (line, body = "") => {
     const [method = "", url = ""] = line.split(" ");
@@ -106,6 +111,30 @@ test("a policy's name may have a slash, escaped once or twice", async () => {
   ]) {
     expect(rowOf(await send(`GET /v1/acl/policy/name/${name}`)).Name).toBe("builtin/global-read-only");
   }
+});
+
+test.each([
+  ['{"Name":""}', undefined],
+  ['{"name":""}', undefined],
+  ['{"Name":null}', "ci"],
+  ['{"Description":""}', "ci"],
+  ['{"Name":"cd"}', "cd"],
+])("the update %s leaves a token with the name %p", async (body, name) => {
+  const send = await setup();
+  const { AccessorID } = rowOf(await send("PUT /v1/acl/token", '{"Name":"ci"}'));
+  expect((await send(`PUT /v1/acl/token/${AccessorID}`, body)).status).toBe(200);
+  const { text } = await send(`GET /v1/acl/token/${AccessorID}`);
+  expect((JSON.parse(text) as { Name?: string }).Name).toBe(name);
+});
+
+test("beside a server that would keep the name, an empty one is refused only if the token has a name", async () => {
+  const members = testPool.members().map((one) => ({ ...one, tags: { ...one.tags, ft_proconsul: "16" } }));
+  const send = await setup(false, { ...testPool, members: () => members });
+  const clear = async (body: string): Promise<Answer> =>
+    send(`PUT /v1/acl/token/${rowOf(await send("PUT /v1/acl/token", body)).AccessorID}`, '{"Name":""}');
+
+  expect((await clear('{"Name":"ci"}')).text).toStartWith("The field RemoveName requires all servers");
+  expect((await clear("{}")).status).toBe(200);
 });
 
 test("a clone keeps the token's permissions, and a second delete returns 404", async () => {

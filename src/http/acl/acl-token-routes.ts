@@ -9,6 +9,7 @@ import { messageOf } from "../../lib/errors.ts";
 import { AclBootstrapBody, aclTokenApi } from "../../wire/api/acl.ts";
 import * as methods from "../../wire/rpc/acl-methods.ts";
 import { PermissionDeniedError, RpcError } from "../../wire/rpc/method.ts";
+import type { JsonValue } from "../../wire/schema/codec.ts";
 import { list } from "../../wire/schema/collections.ts";
 import { AclBootstrapReply, AclToken } from "../../wire/structs/acl.ts";
 import * as requests from "../../wire/structs/acl-requests.ts";
@@ -17,7 +18,7 @@ import { decodeAclBody, parseAclBody } from "./acl-bodies.ts";
 import { callServer, requiredPathName } from "../catalog/discovery.ts";
 import { readHeaders } from "../read-headers.ts";
 import { datacenterOf, readParams, tokenOf } from "../read-params.ts";
-import { jsonResponse, renderJson, valueResponse } from "../respond.ts";
+import { jsonResponse, parseJson, renderJson, valueResponse } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
 import {
   decodePath,
@@ -93,7 +94,7 @@ async function read(request: RoutedRequest, context: HttpContext): Promise<HttpR
 
 const decodingFailed = "Token decoding failed";
 
-type TokenChange = Pick<typeof requests.AclTokenSetRequest.zero, "ACLToken" | "Create">;
+type TokenChange = Partial<typeof requests.AclTokenSetRequest.zero>;
 
 async function parseCreation(request: RoutedRequest): Promise<Addressed<TokenChange>> {
   return (await parseAclBody(request, AclToken, decodingFailed)).map((ACLToken) => ({
@@ -103,12 +104,40 @@ async function parseCreation(request: RoutedRequest): Promise<Addressed<TokenCha
 }
 
 async function parseUpdate(request: RoutedRequest): Promise<Addressed<TokenChange>> {
-  const given = await parseAclBody(request, AclToken, decodingFailed);
+  const body = await request.body();
+  const given = decodeAclBody({ request, body }, AclToken, decodingFailed);
   const AccessorID = pathSuffix(request);
   if (given.value.AccessorID !== "" && given.value.AccessorID !== AccessorID) {
     throw new HttpError(400, "Token Accessor ID in URL and payload do not match");
   }
-  return given.map((token) => ({ ACLToken: { ...token, AccessorID }, Create: false }));
+
+  const RemoveName =
+    given.value.Name === "" &&
+    hasEmptyName(parseJson(body)) &&
+    (await mayHaveName(given.request, AccessorID));
+  return given.map((token) => ({ ACLToken: { ...token, AccessorID }, Create: false, RemoveName }));
+}
+
+function hasEmptyName(json: JsonValue): boolean {
+  return Object.entries(json ?? {}).some(([field, value]) => field.toLowerCase() === "name" && value === "");
+}
+
+/** Older servers refuse a removal, so a token without a name requests none. */
+async function mayHaveName(request: RoutedRequest, TokenID: string): Promise<boolean> {
+  const { context } = request;
+  const args = requests.AclTokenGetRequest.make({
+    Datacenter: datacenterOf(request, context),
+    Token: tokenOf(request),
+    TokenID,
+    TokenIDType: "accessor",
+  });
+  try {
+    return (await context.rpc.call(methods.aclTokenRead, args)).Token?.Name !== "";
+  } catch (error) {
+    // The update reports a denial or a missing token in its own words.
+    if (hasCode(error, codes.permissionDenied, codes.aclNotFound)) return false;
+    throw error;
+  }
 }
 
 async function parseClone(request: RoutedRequest): Promise<Addressed<TokenChange>> {

@@ -111,7 +111,7 @@ async function agentToken({ config, rpc, secret }: ConfigurationDeps, NodeName: 
     Local: true,
     NodeIdentities: [{ NodeName, Datacenter }],
   });
-  const request = { ACLToken, Create: true, Datacenter, Token: secret() };
+  const request = { ACLToken, Create: true, RemoveName: false, Datacenter, Token: secret() };
   try {
     return (await rpc.call(aclTokenSet, request)).SecretID;
   } catch (error) {

@@ -22,6 +22,7 @@ async function tenantToken({ context, server }: AclWorld, given: Partial<AclToke
     Policy: managementPolicy(context),
   });
   return server.call(inNamespace(aclTokenSet, "a"), {
+    RemoveName: false,
     ACLToken: AclToken.make(given),
     Create: true,
     Datacenter: "dc1",

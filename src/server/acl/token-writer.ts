@@ -30,7 +30,7 @@ export interface TokenOrigin {
 /** Updates of one token wait for each other, so only a writer outside the API makes one fail twice. */
 const attemptsMax = 10;
 
-type TokenRequest = Pick<TokenWrite, "kind" | "given" | "previous">;
+type TokenRequest = Pick<TokenWrite, "kind" | "given" | "previous" | "removesName">;
 
 /** Creates a token, generating missing IDs. Rejects with Consul's error messages. */
 export async function createToken(
@@ -45,15 +45,19 @@ export async function createToken(
 }
 
 /**
- * Replaces a token. Omitted fields are cleared, except the secret and other immutable ones.
+ * Replaces a token. Omitted fields are cleared, except the name, the secret and other immutable ones.
  *
  * Deletions wait for nothing, and some are part of other commands, so only the log's check-and-set keeps an update from
  * undoing one. The log does not report a mismatch. The next attempt does, if the token is gone.
  */
-export async function updateToken(context: ScopedContext, given: AclToken): Promise<AclToken> {
+export async function updateToken(
+  context: ScopedContext,
+  given: AclToken,
+  { removesName = false } = {},
+): Promise<AclToken> {
   const read = (): AclToken | undefined => aclTokens.get(context.scope, given.AccessorID);
   for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
-    const { Hash } = await execute(context, { kind: "update", given, previous: read() });
+    const { Hash } = await execute(context, { kind: "update", given, previous: read(), removesName });
     const stored = read();
     if (stored !== undefined && isSameValue(stored.Hash, Hash)) {
       return withTokenLinkNames(context.scope, stored);
@@ -70,13 +74,14 @@ export function isInUse(scope: Scope, id: string): boolean {
 /** Returns the token as proposed. */
 async function execute(
   { server, scope }: ScopedContext,
-  { kind, given, previous }: TokenRequest,
+  { kind, given, previous, removesName }: TokenRequest,
 ): Promise<AclToken> {
   const isTaken = (id: string): boolean => isInUse(scope, id);
   const draft = draftToken({
     kind,
     given,
     previous,
+    removesName,
     nowMs: server.clock.wallMs(),
     writable: writableTokens(server),
     isTaken,

@@ -11,11 +11,13 @@ import {
   aclRoles,
   aclTokens,
   aclUpdate,
+  aclUpdateWithoutName,
   type AclKind,
   type AclRequest,
 } from "../../client/acl/store.ts";
 import { templateLabel } from "../../client/acl/templates.ts";
 import { cloneToken } from "../../client/acl/tokens.ts";
+import type { HttpClient } from "../../client/http/http-client.ts";
 import { renderRules, renderStoredGrants } from "../model/acl/grants.ts";
 import { methodDraftOf } from "../model/acl/method-draft.ts";
 import { requireUnchanged, type Resource } from "../writes/resource.ts";
@@ -24,6 +26,8 @@ import type { Writer } from "../writes/writer.ts";
 function routesOf<Row extends object>(
   kind: AclKind<Row, unknown>,
   keyOf: (row: Row) => string,
+  update = (agent: HttpClient, row: AclRequest<Row>, current: Row): Promise<Row> =>
+    aclUpdate(agent, kind, { key: keyOf(current), row }),
 ): Pick<Resource<Row>, "store" | "remove"> {
   return {
     store: (agent, edited, current) => {
@@ -35,9 +39,7 @@ function routesOf<Row extends object>(
         CreateIndex: undefined,
         ModifyIndex: undefined,
       } as AclRequest<Row>;
-      return current === undefined
-        ? aclCreate(agent, kind, row)
-        : aclUpdate(agent, kind, { key: keyOf(current), row });
+      return current === undefined ? aclCreate(agent, kind, row) : update(agent, row, current);
     },
     remove: async (agent, current) => {
       await aclDelete(agent, kind, keyOf(current));
@@ -87,7 +89,14 @@ export const token: Resource<AclToken> = {
   withId: (row, AccessorID) => ({ ...row, AccessorID }),
   find: async (agent, { AccessorID }) =>
     AccessorID === "" ? undefined : aclRead(agent, aclTokens, { key: AccessorID }),
-  ...routesOf(aclTokens, ({ AccessorID }) => AccessorID),
+  ...routesOf(
+    aclTokens,
+    ({ AccessorID }) => AccessorID,
+    (agent, row, { AccessorID: key, Name }) =>
+      Name !== "" && row.Name === ""
+        ? aclUpdateWithoutName(agent, { key, row })
+        : aclUpdate(agent, aclTokens, { key, row }),
+  ),
 };
 
 export const tokenClone: Writer<AclToken, undefined, AclToken> = {

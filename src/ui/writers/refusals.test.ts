@@ -9,7 +9,7 @@ import { toNamespace } from "../data/sources/namespaces.ts";
 import type { PlannedStep } from "../model/kv/plans.ts";
 import { deletionOf, updateOf } from "../writes/resource.ts";
 import type { WriteAgent } from "../writes/writer.ts";
-import { tokenClone } from "./acl.ts";
+import { token as tokenResource, tokenClone } from "./acl.ts";
 import { configEntry } from "./config-entries.ts";
 import { deadLetterDeletion, deadLetterRetry } from "./dead-letters.ts";
 import { exportCreation, exportDeletion } from "./exported-services.ts";
@@ -45,6 +45,13 @@ testWriter("cloning a token", (agent) => tokenClone.write(agent, aclTokens.toRow
   ["with another policy", { GET: { ...token, Policies: [{ ID: "p", Name: "admin" }] } }, "changed"],
   ["deleted", { GET: absent }, "gone"],
 ]);
+
+const named = { ...token, Name: "ci" };
+test("removing a token's name fails at an agent that keeps it", async () => {
+  const agent = new ScriptedAgent({ PUT: named });
+  const storing = tokenResource.store(agent.client, aclTokens.toRow(token), aclTokens.toRow(named));
+  expect(await storing.catch(String)).toContain("the agent kept the token's name");
+});
 
 const defaults = { Kind: "service-defaults", Name: "db", ModifyIndex: 5 };
 testWriter("deleting a config entry", (agent) => deletionOf(configEntry).write(agent, defaults, undefined), [

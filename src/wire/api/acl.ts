@@ -100,7 +100,7 @@ export const aclTokenApi = area(
       },
       PUT: parsedRpc(methods.aclTokenSet, {
         summary:
-          "Replaces a token's permissions, name and description. An empty `Name` keeps the present one.",
+          "Replaces a token's permissions, name and description. An omitted `Name` stays, and an empty one is removed.",
         body: AclToken,
         response: AclToken,
       }),

@@ -1,9 +1,10 @@
 /** Requests and responses of the `ACL.*` RPCs, and bodies of log commands. Source: Consul's structs/acl.go. */
+import { features } from "../gossip/features.ts";
 import type { Infer } from "../schema/codec.ts";
 import { list, map, ptr } from "../schema/collections.ts";
 import { namespacedStruct } from "../schema/namespaced.ts";
 import { bareName, bool, str, uint } from "../schema/scalars.ts";
-import { field, struct } from "../schema/struct.ts";
+import { added, field, struct } from "../schema/struct.ts";
 import { time } from "../schema/time.ts";
 import {
   AclAuthMethod,
@@ -32,6 +33,8 @@ export const AclTokenBootstrap = struct("ACLTokenBootstrapRequest", { Token: Acl
 export const AclTokenSetRequest = struct("ACLTokenSetRequest", {
   ACLToken: AclToken,
   Create: bool,
+  /** Without it, an update with an empty name keeps the stored one. */
+  RemoveName: field(bool, added("proconsul", features.tokenNameRemoval.level)),
   ...write,
 });
 /** TokenIDType: `secret` or `accessor`. */

@@ -62,6 +62,7 @@ test.each<[string, object]>([
     `${updateToken} -name=n -append-templated-policy=builtin/dns`,
     { Name: "n", TemplatedPolicies: [service("old"), dns] },
   ],
+  [`${updateToken} -name=`, { Name: "", TemplatedPolicies }],
   [`${updateToken} -replace-templated-policy=builtin/dns`, { TemplatedPolicies: [dns] }],
   [`${updateRole} -description=d`, { TemplatedPolicies }],
   [
@@ -80,6 +81,14 @@ test.each<[string, object]>([
   ["templated-policy preview -name=builtin/service -var=name:web", { Name: "web" }],
 ])("acl %s", async (line, body) => {
   expect(await sentBy(line)).toMatchObject(body);
+});
+
+test("-name= fails at an agent that keeps the name", async () => {
+  const outcome = await runFake(["acl", ...updateToken.split(" "), "-name="], {
+    respond: (request) => respond({ ...request, method: "GET" }),
+  });
+  expect(outcome.exit).toBe(1);
+  expect(outcome.stderr).toContain("the agent kept the token's name");
 });
 
 test("another bind type drops the variables, and an empty file the templated policies", async () => {

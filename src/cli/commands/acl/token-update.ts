@@ -1,8 +1,21 @@
 /** `acl token update`: changes a token's name, description and permissions. */
 import type { AclLink, AclToken } from "../../../client/acl/rows.ts";
-import { aclRead, aclTokens, aclUpdate, type AclRequest } from "../../../client/acl/store.ts";
+import {
+  aclRead,
+  aclTokens,
+  aclUpdate,
+  aclUpdateWithoutName,
+  type AclRequest,
+} from "../../../client/acl/store.ts";
 import type { HttpClient } from "../../../client/http/http-client.ts";
-import { boolFlag, deprecated, listFlag, stringFlag, type FlagValues } from "../../../lib/go/flag-table.ts";
+import {
+  boolFlag,
+  deprecated,
+  listFlag,
+  optionalStringFlag,
+  stringFlag,
+  type FlagValues,
+} from "../../../lib/go/flag-table.ts";
 import { connect } from "../../client-flags.ts";
 import { CommandFailure, defineCommand, orFail } from "../../command.ts";
 import { connectionFlags, identityFlags, policyFlags, printFlags, roleFlags } from "./flags.ts";
@@ -29,7 +42,7 @@ const flags = {
   ...roleFlags,
   ...identityFlags,
   ...templateUpdateFlags,
-  name: stringFlag("Name of the token."),
+  name: optionalStringFlag("Name of the token. An empty one removes it.", "string"),
   description: stringFlag("Description of the token."),
   "append-policy-id": listFlag(`Adds the policy with this ID, or a unique prefix. ${appended}`),
   "append-policy-name": listFlag(`Adds the policy of this name. ${appended}`),
@@ -124,7 +137,7 @@ Policies, roles and identities replace the existing ones; the "append" flags add
 
     const row: AclRequest<AclToken> = {
       ...present,
-      Name: given.name === "" ? present.Name : given.name,
+      Name: given.name ?? present.Name,
       TemplatedPolicies: await updatedTemplates(context, present.TemplatedPolicies),
       Description: given.description === "" ? present.Description : given.description,
       Policies: await changedLinks(client, given, { what: "policy", present: present.Policies }),
@@ -139,7 +152,10 @@ Policies, roles and identities replace the existing ones; the "append" flags add
       ),
     };
 
-    const updated = aclUpdate(client, aclTokens, { key, row });
+    const updated =
+      given.name === ""
+        ? aclUpdateWithoutName(client, { key, row })
+        : aclUpdate(client, aclTokens, { key, row });
     printRow(
       context,
       tokenFormat,

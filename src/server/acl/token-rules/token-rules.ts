@@ -20,6 +20,8 @@ export interface TokenWrite {
   readonly given: AclToken;
   /** The token that an update replaces, or that a clone copies. */
   readonly previous: AclToken | undefined;
+  /** An empty name in an update removes the stored one. */
+  readonly removesName?: boolean | undefined;
   readonly nowMs: number;
   /** The tokens that this datacenter may write. */
   readonly writable: "all" | "local" | "none";
@@ -121,7 +123,7 @@ export function draftToken(write: TokenWrite): AclToken {
   return {
     ...given,
     // Clients and agents of Consul 1.16 know no name, so their updates omit it.
-    Name: given.Name || (replaced?.Name ?? ""),
+    Name: write.removesName === true ? given.Name : given.Name || (replaced?.Name ?? ""),
     AccessorID: fixed.AccessorID,
     SecretID: fixed.SecretID,
     AuthMethod: fixed.AuthMethod,
