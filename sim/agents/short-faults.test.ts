@@ -92,8 +92,15 @@ test.each([1, 2, 3])("a leader that returns after its removal votes within secon
     consensusOf(others[0]!)
       .status()
       .servers.filter(({ voter }) => voter).length;
-  old.stall(22_000);
-  cluster.pass(22_000);
+  const body = {
+    CleanupDeadServers: true,
+    LastContactThreshold: "200ms",
+    MaxTrailingLogs: 250,
+    ServerStabilizationTime: "10s",
+  };
+  expect(cluster.run(() => http(old, "PUT /v1/operator/autopilot/configuration", { body })).status).toBe(200);
+  old.stall(25_000);
+  cluster.pass(25_000);
   expect(voterCount()).toBe(2);
 
   cluster.pass(7_000);

@@ -8,7 +8,12 @@ import { mayRetry, mayRetrySave, RpcAbandonedError } from "../error-text.ts";
 import type { RetryRules } from "./retry-step.ts";
 
 /** Ends a write's retries at a deposed leader. Its sender repeats it, unless the caller has given it up. */
-export class ReturnedWriteError extends NoLeaderError {}
+export class ReturnedWriteError extends ProconsulError {
+  readonly code = "returned-write";
+  constructor() {
+    super(codes.returnedWrite.text);
+  }
+}
 
 /** One round through a datacenter's servers, each of which waits for a leader itself. */
 export const eachServerRules: RetryRules = { isRetryable: mayRetry, pace: "each-server" };
