@@ -1,4 +1,5 @@
 /** First script of the page: applies the theme and loads the application in the user's language. */
+import "./frame/require-browser.ts";
 import { applyTheme, chosenLanguage, savedTheme } from "./frame/preferences.ts";
 import { languageTags } from "./text/language.ts";
 

@@ -74,6 +74,16 @@ export function describeInBrowser(name: string, tests: () => void): void {
   });
 }
 
+/** Returns the text of a page in a browser that lacks the newest built-in that the UI needs. */
+export async function textInOldBrowser(url: string): Promise<string> {
+  const context = await openProfile({});
+  opened.push(context);
+  await context.addInitScript("delete Map.prototype.getOrInsertComputed");
+  const page = await context.newPage();
+  await page.goto(url, { waitUntil: "networkidle" });
+  return page.evaluate<string>("document.body.innerText");
+}
+
 async function closeAll(): Promise<void> {
   await Promise.all(opened.splice(0).map((one) => one.close()));
   isReusedTabTaken = false;

@@ -5,7 +5,12 @@ import { listenStandIns } from "../../src/client/sites/testing/stand-in-server.t
 import { StandInSites } from "../../src/client/sites/testing/stand-in-sites.ts";
 import { historyKeys } from "../../src/client/sites/testing/stand-in-rollouts.ts";
 import { sampleSites } from "../../tools/screenshots/sites.ts";
-import { accessibilityViolations, describeInBrowser, openPage } from "../support/browser.ts";
+import {
+  accessibilityViolations,
+  describeInBrowser,
+  openPage,
+  textInOldBrowser,
+} from "../support/browser.ts";
 import { startSitesUi } from "../../tools/harness/sites-ui.ts";
 
 const timeoutMs = 240_000;
@@ -20,6 +25,18 @@ const scrollsSideways = (page: Page): Promise<boolean> =>
   );
 
 describeInBrowser("the page for all sites", () => {
+  test(
+    "gives an older browser a message",
+    async () => {
+      const world = new StandInSites();
+      world.add("ams1");
+      await using server = await listenStandIns(world);
+      await using ui = await startSitesUi(world.file(server.origin));
+      expect(await textInOldBrowser(ui.url)).toStartWith("This browser is too old");
+    },
+    timeoutMs,
+  );
+
   test(
     "shows 200 sites worst first, with filters, drift and hostile text",
     async () => {

@@ -1,4 +1,5 @@
 /** Entry of the page that `sites ui` serves. It is a bundle of its own, which no agent serves. */
+import "../frame/require-browser.ts";
 import { render } from "preact";
 import { watchMenus } from "../frame/watch-menus.ts";
 import { applyTheme, savedTheme } from "../frame/preferences.ts";

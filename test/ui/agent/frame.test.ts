@@ -8,6 +8,7 @@ import {
   openPageInNewContext,
   showPage,
   takeClippedClicks,
+  textInOldBrowser,
 } from "../../support/browser.ts";
 import { sharedUiCluster, type UiCluster } from "../../support/ui-cluster.ts";
 
@@ -34,6 +35,10 @@ describeInBrowser("application shell", () => {
     await page.keyboard.press("s");
     await page.getByRole("heading", { name: "Services" }).waitFor();
     expect(problems).toEqual([]);
+  });
+
+  test("an older browser gets a message instead of the application", async () => {
+    expect(await textInOldBrowser(`${agent.httpUrl}/ui/`)).toMatch(/^This browser is too old.*Firefox \d+/u);
   });
 
   test("the navigation bar fits a low window, and headings align with their columns", async () => {
