@@ -1,10 +1,9 @@
 import { expect, test } from "bun:test";
-import { toBase64 } from "../lib/bytes/base64.ts";
 import { AclPolicy, AclRole, AclToken } from "../wire/structs/acl.ts";
 import { policyHash, roleHash, tokenHash } from "./hashes.ts";
 import { builtInPolicies } from "./rules/built-in.ts";
 
-const text = (hash: Uint8Array): string => toBase64(hash);
+const text = (hash: Uint8Array): string => hash.toBase64();
 const Policies = [{ ID: "00000000-0000-0000-0000-000000000002", Name: "of no account" }];
 const NodeIdentities = [{ NodeName: "n", Datacenter: "dc1" }];
 

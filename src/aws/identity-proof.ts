@@ -1,5 +1,4 @@
 /** Signed `sts:GetCallerIdentity` requests, which Consul's and Vault's IAM auth methods forward to AWS. */
-import { toBase64 } from "../lib/bytes/base64.ts";
 import type { VendorCall } from "../ports/vendor-host.ts";
 
 export const callerIdentityBody = "Action=GetCallerIdentity&Version=2011-06-15";
@@ -15,7 +14,7 @@ export function goHeadersJson(headers: VendorCall["headers"]): string {
 
 /** Returns the login fields that carry a signed request. */
 export function identityProof({ method, url, headers, body }: VendorCall): Readonly<Record<string, string>> {
-  const base64 = (text: string): string => toBase64(new TextEncoder().encode(text));
+  const base64 = (text: string): string => new TextEncoder().encode(text).toBase64();
   return {
     iam_http_request_method: method,
     iam_request_body: base64(body),

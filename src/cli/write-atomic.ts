@@ -2,7 +2,6 @@
 import { parse } from "node:path";
 import { ignoreFileError } from "../lib/errors/file-error.ts";
 import type { CliHost, WriteOptions } from "./host.ts";
-import { toHex } from "../lib/bytes/hex-text.ts";
 
 const suffixBytes = 8;
 
@@ -12,7 +11,7 @@ export async function writeAtomic(
   path: string,
   { text, mode }: WriteOptions & { readonly text: string },
 ): Promise<void> {
-  const suffix = toHex(host.randomBytes(suffixBytes));
+  const suffix = host.randomBytes(suffixBytes).toHex();
   const aside = `${path}-${suffix}.tmp`;
   const { dir, root } = parse(path);
   if (dir !== root) await host.files.makeDirectory(dir);

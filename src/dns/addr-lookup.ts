@@ -8,7 +8,7 @@ export function answerAddrLookup(settings: DnsSettings, question: DnsQuestion, h
   const size = Math.floor(hex.length / 2);
   if (size !== 4 && size !== 16) return found({ answers: [] });
   if (!/^(?:[\da-f]{2})+$/u.test(hex)) return noSuchName;
-  const address = Uint8Array.from(hex.match(/../gu) ?? [], (pair) => Number.parseInt(pair, 16));
+  const address = Uint8Array.fromHex(hex);
   const kind = size === 4 ? "A" : "AAAA";
   const name = normalizeName(settings, question.name);
   const record: DnsRecord = { name, ttl: seconds(settings.nodeTtlMs), data: { kind, address } };

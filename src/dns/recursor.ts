@@ -180,8 +180,7 @@ export class Recursors {
   /** Accepts only a datagram from the queried server with a matching ID and question. */
   async #overUdp(query: Uint8Array, to: NetAddress, timeoutMs: number): Promise<Uint8Array> {
     const { net, clock } = this.#deps;
-    let settle: (answer: Uint8Array | undefined) => void = () => undefined;
-    const answered = new Promise<Uint8Array | undefined>((resolve) => (settle = resolve));
+    const { promise: answered, resolve: settle } = Promise.withResolvers<Uint8Array | undefined>();
     const local = { host: to.host.includes(":") ? "::" : "0.0.0.0", port: 0 };
     const socket = await net.bindUdp(local, (bytes, from) => {
       if (from.host === to.host && from.port === to.port && isAnswerTo(bytes, query)) settle(bytes);

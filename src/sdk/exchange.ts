@@ -1,5 +1,4 @@
 /** Adds timeouts, retries and typed errors to the HTTP client that the CLI and web UI use. */
-import { withFields } from "../lib/collections/with-fields.ts";
 import { renderExchangeFailure } from "../client/http/transport-text.ts";
 import { StatusError } from "../client/http/errors.ts";
 import { HttpClient, readAll, type ApiReply, type ReadOptions } from "../client/http/http-client.ts";
@@ -11,7 +10,6 @@ import type { HttpReply, HttpTransport } from "../client/http/transport.ts";
 import { escapePath, renderQuery } from "../client/http/url.ts";
 import { waitJitterShare } from "../domain/wait-jitter.ts";
 import { backoffMs } from "../lib/async/backoff.ts";
-import { toBase64 } from "../lib/bytes/base64.ts";
 import { DecodeError, messageOf } from "../lib/errors.ts";
 import { parseGoDurationMs } from "../lib/go/duration.ts";
 import { watchChanges } from "./changes.ts";
@@ -246,7 +244,7 @@ export class Exchange {
   /** Like `query`, but runs `work` once. Its writes are repeated while that is safe. */
   write<T>(name: string, options: CallOptions, work: (client: HttpClient) => Promise<T>): Promise<T> {
     return this.#within({ name, isRead: false, waitMs: 0 }, options, ({ signal, track }) =>
-      work(this.client(withFields(options, { track }), signal)),
+      work(this.client({ ...options, track }, signal)),
     );
   }
 
@@ -334,10 +332,11 @@ export class Exchange {
     const attempt = (): Promise<HttpReply> =>
       sendWithRotation(
         // Added per attempt, since a lock keeps its client while the token file changes.
-        withFields(request, {
-          headers: withFields(request.headers, this.#credentials.headers(options.token)),
+        {
+          ...request,
+          headers: { ...request.headers, ...this.#credentials.headers(options.token) },
           delivery,
-        }),
+        },
         {
           clock,
           send: (sent) => this.#scheduler.send(sent, options.isStreamed),
@@ -407,7 +406,7 @@ async function* bodyOf(
 }
 
 function identityOf({ value, text }: Read): string {
-  if (value instanceof Uint8Array) return `bytes ${toBase64(value)}`;
+  if (value instanceof Uint8Array) return `bytes ${value.toBase64()}`;
   return value === undefined ? "nothing" : `: ${text}`;
 }
 

@@ -3,7 +3,6 @@ import { afterEach, describe, expect, test } from "bun:test";
 import { spawn, type ChildProcess } from "node:child_process";
 import { until } from "../../src/runtime/testing/until.ts";
 import { Keyring } from "../../src/wire/gossip/keyring.ts";
-import { toBase64 } from "../../src/lib/bytes/base64.ts";
 import { freePortRun } from "../../tools/harness/free-ports.ts";
 import { haveProgram } from "../../tools/harness/needs.ts";
 import { failureOf, seen, startNode, untilStatus } from "../support/gossip-nodes.ts";
@@ -149,7 +148,7 @@ describe.skipIf(!present)("with agents of serf", () => {
     "encrypted gossip works only with the right key",
     async () => {
       const key = new Uint8Array(32).fill(3);
-      const serf = await startSerf("serf-1", `-encrypt=${toBase64(key.subarray(0, 16))}`);
+      const serf = await startSerf("serf-1", `-encrypt=${key.subarray(0, 16).toBase64()}`);
       const withKey = (one: Uint8Array) => ({ options: { keyring: Keyring.of([one]) } });
       await using ours = await startNode("ours", withKey(key.subarray(0, 16)));
       await using wrong = await startNode("wrong", withKey(key));
@@ -167,7 +166,7 @@ describe.skipIf(!present)("with agents of serf", () => {
       expect(installed).toMatchObject({ nodeCount: 2, failureCount: 0, problem: undefined });
       expect(await ours.keyring({ operation: "use", key: next })).toMatchObject({ failureCount: 0 });
       const listed = await serf.run("keys", "-list");
-      expect(listed).toContain(toBase64(next));
+      expect(listed).toContain(next.toBase64());
     },
     timeoutMs,
   );

@@ -1,6 +1,5 @@
 /** The operator's actions and mishaps. Each begins with a healthy cluster. */
 import { assert, must } from "../../src/lib/assert.ts";
-import { toBase64 } from "../../src/lib/bytes/base64.ts";
 import type { Rng } from "../../src/lib/rng.ts";
 import { createAuthority } from "../../src/runtime/cli/certificates.ts";
 import { until } from "../../src/runtime/testing/until.ts";
@@ -196,7 +195,7 @@ async function missKeyRotation(site: Site, rng: Rng): Promise<void> {
       () => server.call("operator/keyring", { token, method, body: JSON.stringify({ Key }) }),
       { timeoutMs },
     );
-  site.gossipKey = toBase64(rng.bytes(32));
+  site.gossipKey = rng.bytes(32).toBase64();
   await change("POST", site.gossipKey);
   await change("PUT", site.gossipKey);
   for (const key of rings.flatMap(({ Keys }) => Object.keys(Keys))) await change("DELETE", key);

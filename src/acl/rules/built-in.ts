@@ -5,7 +5,6 @@
  * agent/structs/acl.go.
  */
 import { quoteGo } from "../../lib/go/quote.ts";
-import { toHex } from "../../lib/bytes/hex-text.ts";
 import { sidecarSuffix } from "../../domain/well-known-names.ts";
 
 export interface BuiltInPolicy {
@@ -101,6 +100,6 @@ const emptyFnvHash = "6c62272e07bb014262b821756295c58d";
 
 /** `origin` completes the description. */
 export function syntheticPolicy(rules: string, origin: string): BuiltInPolicy {
-  const id = toHex(new TextEncoder().encode(rules)) + emptyFnvHash;
+  const id = new TextEncoder().encode(rules).toHex() + emptyFnvHash;
   return { id, name: `synthetic-policy-${id}`, description: `synthetic policy ${origin}`, rules };
 }

@@ -4,7 +4,6 @@
  * Sources: the ECS API reference (DescribeInstances; "Request signatures"); Consul's cloud auto-join documentation.
  * Requests match Consul's.
  */
-import { toBase64 } from "../../lib/bytes/base64.ts";
 import { at, listAt, textAt } from "../../lib/text/json-path.ts";
 import { percentEncode } from "../../lib/text/percent-encode.ts";
 import { allPages, getJson, requiredSetting, type Discover } from "./host.ts";
@@ -62,5 +61,5 @@ export async function signedQuery(
     .map(([name, value]) => `${percentEncode(name)}=${percentEncode(value)}`)
     .join("&");
   const signature = await hmac("SHA-1", `${secret}&`, `GET&%2F&${percentEncode(query)}`);
-  return `${query}&Signature=${percentEncode(toBase64(signature))}`;
+  return `${query}&Signature=${percentEncode(signature.toBase64())}`;
 }

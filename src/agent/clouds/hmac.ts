@@ -1,5 +1,4 @@
 /** HMAC and hash helpers for request signing. */
-import { toHex } from "../../lib/bytes/hex-text.ts";
 
 const utf8 = new TextEncoder();
 
@@ -14,5 +13,5 @@ export async function hmac(
 }
 
 export async function sha256Hex(text: string): Promise<string> {
-  return toHex(new Uint8Array(await crypto.subtle.digest("SHA-256", utf8.encode(text))));
+  return new Uint8Array(await crypto.subtle.digest("SHA-256", utf8.encode(text))).toHex();
 }

@@ -1,5 +1,4 @@
 /** Host interface and response helpers shared by the cloud auto-join providers. */
-import { toBase64 } from "../../lib/bytes/base64.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { FileError } from "../../lib/errors/file-error.ts";
 import { withRetries, type HttpReply, type RetryPolicy, type Sleeper } from "../../lib/http-retry.ts";
@@ -132,7 +131,7 @@ export async function requestJson(host: CloudHost, call: CloudCall): Promise<unk
 
 /** Builds a Basic authentication header. Source: RFC 7617, with UTF-8. */
 export function basicAuthHeader(name: string, password: string): { readonly Authorization: string } {
-  return { Authorization: `Basic ${toBase64(new TextEncoder().encode(`${name}:${password}`))}` };
+  return { Authorization: `Basic ${new TextEncoder().encode(`${name}:${password}`).toBase64()}` };
 }
 
 /** Ignores the failure of a best-effort request, such as a logout. */

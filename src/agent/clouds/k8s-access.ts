@@ -4,7 +4,7 @@
  * Sources: the Kubernetes documentation: "Organizing Cluster Access Using kubeconfig Files", kubeconfig (v1), client
  * authentication (v1), "Accessing the Kubernetes API from a Pod".
  */
-import { fromBase64, toBase64 } from "../../lib/bytes/base64.ts";
+import { fromBase64 } from "../../lib/bytes/base64.ts";
 import { DecodeError, ProconsulError, withErrorPrefix } from "../../lib/errors.ts";
 import { renderHostPort } from "../../lib/ip.ts";
 import { at, listAt, textAt, tryParseJson } from "../../lib/text/json-path.ts";
@@ -172,7 +172,7 @@ async function clusterInfo(cluster: KubeconfigEntry, host: CloudHost): Promise<o
   );
   return {
     ...Object.fromEntries(copied.map((name) => [name, at(cluster.value, name)])),
-    "certificate-authority-data": toBase64(new TextEncoder().encode(authority)) || undefined,
+    "certificate-authority-data": new TextEncoder().encode(authority).toBase64() || undefined,
     config: at(extension, "extension"),
   };
 }

@@ -1,5 +1,4 @@
 /** OAuth 2.0 token requests and JWT assertions. Sources: RFC 6749, RFC 7523. */
-import { toBase64 } from "../../lib/bytes/base64.ts";
 import { decodePem } from "../../wire/x509/pem.ts";
 import { textAt } from "../../lib/text/json-path.ts";
 import { requestJson, DiscoveryError, type CloudHost } from "./host.ts";
@@ -47,5 +46,5 @@ export async function signedToken(pem: string, header: object, claims: object): 
 }
 
 function base64Url(bytes: Uint8Array): string {
-  return toBase64(bytes).replaceAll("+", "-").replaceAll("/", "_").replace(/=+$/u, "");
+  return bytes.toBase64({ alphabet: "base64url", omitPadding: true });
 }

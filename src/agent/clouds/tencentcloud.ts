@@ -4,7 +4,6 @@
  * Sources: the CVM API reference (DescribeInstances; "Signature v3"); Consul's cloud auto-join documentation. Requests
  * match Consul's.
  */
-import { toHex } from "../../lib/bytes/hex-text.ts";
 import { ownValue } from "../../lib/own-value.ts";
 import { at, listAt, textAt } from "../../lib/text/json-path.ts";
 import { hmac, sha256Hex } from "./hmac.ts";
@@ -86,6 +85,6 @@ export async function authorization(
   const text = [algorithm, seconds, scope, await sha256Hex(request)].join("\n");
   let key = await hmac("SHA-256", `TC3${secret}`, date);
   for (const part of ["cvm", "tc3_request"]) key = await hmac("SHA-256", key, part);
-  const signature = toHex(await hmac("SHA-256", key, text));
+  const signature = (await hmac("SHA-256", key, text)).toHex();
   return `${algorithm} Credential=${id}/${scope}, SignedHeaders=${signedHeaders}, Signature=${signature}`;
 }

@@ -10,7 +10,7 @@ export const keygenCommand = defineCommand({
     $ {program} keygen`,
   flags: {},
   run: async ({ host, out }) => {
-    out(btoa(String.fromCharCode(...host.randomBytes(keyBytes))));
+    out(host.randomBytes(keyBytes).toBase64());
     return 0;
   },
 });

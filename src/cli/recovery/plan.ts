@@ -13,7 +13,6 @@ import { listOf, number, objectOf, text, type Read } from "../../client/json/rea
 import { recoveryIndexRaise, recoveryTermRaise } from "../../domain/index-raise.ts";
 import { must } from "../../lib/assert.ts";
 import { Crc64 } from "../../lib/bytes/crc64.ts";
-import { toHex } from "../../lib/bytes/hex-text.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { parseHostPort } from "../../lib/net.ts";
 import { toDataReport, type DataReport, type NamedReport } from "./report.ts";
@@ -200,7 +199,7 @@ function withId({ Survivors, Lost, Index, Term }: Omit<RecoveryPlan, "ID">): Rec
   const content = { Survivors: Survivors.map((one) => toDataReport(one)), Lost, Index, Term };
   const sum = new Crc64();
   sum.update(new TextEncoder().encode(JSON.stringify(content)));
-  return { ID: toHex(sum.digest()), ...content };
+  return { ID: sum.digest().toHex(), ...content };
 }
 
 function compareLogs(a: DataReport, b: DataReport): number {

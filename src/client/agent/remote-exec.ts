@@ -7,7 +7,6 @@
 import type { BaseClock } from "../../lib/clock.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import { pause } from "../../lib/async/pause.ts";
-import { toBase64 } from "../../lib/bytes/base64.ts";
 import { eventFire } from "./event.ts";
 import type { HttpClient } from "../http/http-client.ts";
 import { kvDelete, kvGet, kvPut, kvReadKeys } from "../kv/kv.ts";
@@ -103,7 +102,7 @@ function commandFields(command: RemoteCommand): object {
     case "program":
       return { Args: command.argv };
     case "script":
-      return { Script: toBase64(command.bytes) };
+      return { Script: command.bytes.toBase64() };
   }
 }
 

@@ -2,7 +2,6 @@
 import * as codes from "../../domain/errors/codes.ts";
 import { hasCode } from "../../domain/errors/match.ts";
 import { forEachConcurrent } from "../../lib/async/for-each-concurrent.ts";
-import { toBase64 } from "../../lib/bytes/base64.ts";
 import { at, listAt, textAt } from "../../lib/text/json-path.ts";
 import { Namespace } from "../../wire/namespaces/structs.ts";
 import type { Codec, JsonValue } from "../../wire/schema/codec.ts";
@@ -102,7 +101,7 @@ export async function readTopology(client: HttpClient): Promise<Topology> {
 async function readPolicies(client: HttpClient, selection: ClusterSelection): Promise<readonly AclPolicy[]> {
   const policies = [...(await readList(client, aclPolicies.list, { codec: AclPolicy, items: "policies" }))];
   await forEachConcurrent(policies.entries(), policyReadsMax, async ([place, listed]) => {
-    const Rules = selection.knownRules?.(listed, toBase64(listed.Hash ?? new Uint8Array()));
+    const Rules = selection.knownRules?.(listed, (listed.Hash ?? new Uint8Array()).toBase64());
     const route = { ...aclPolicies.item("GET", listed.ID), method: "GET" } as const;
     policies[place] =
       Rules === undefined

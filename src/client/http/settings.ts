@@ -16,7 +16,6 @@ import { parseToken } from "../../domain/token-text.ts";
 import { parseAddress } from "./address.ts";
 import { ClientSettingsError } from "./errors.ts";
 import type { HttpEndpoint, TlsMaterial } from "./transport.ts";
-import { toBase64 } from "../../lib/bytes/base64.ts";
 
 /** Explicit options; an absent field falls back to the environment. */
 export interface ClientOptions {
@@ -84,7 +83,7 @@ function flagFromEnv(sources: SettingsSources, name: string): boolean | undefine
 
 function parseBasicAuth(text: string | undefined): string | undefined {
   if (text === undefined || text === "") return undefined;
-  return `Basic ${toBase64(new TextEncoder().encode(text.includes(":") ? text : `${text}:`))}`;
+  return `Basic ${new TextEncoder().encode(text.includes(":") ? text : `${text}:`).toBase64()}`;
 }
 
 /** Awaits `work`, reporting file and decode errors as `Error loading WHAT: …`. */

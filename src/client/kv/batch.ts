@@ -7,7 +7,6 @@ import {
   defaultTxnOpsMax,
   txnOpsCeiling,
 } from "../../domain/kv-limits.ts";
-import { toBase64 } from "../../lib/bytes/base64.ts";
 import { joinBytes } from "../../lib/bytes/join-bytes.ts";
 import { escapeInline } from "../../lib/text/characters.ts";
 import { stringifyExact } from "../../lib/text/stringify-exact.ts";
@@ -189,5 +188,5 @@ function toLine(operation: KvOperation): Uint8Array {
 function toJson({ verb, key, value, flags = 0n, index }: KvOperation): object {
   // A `bigint` makes the encoder run twice.
   const Flags = flags === 0n ? undefined : flags;
-  return { Verb: verb, Key: key, Index: index, Value: value && toBase64(value), Flags };
+  return { Verb: verb, Key: key, Index: index, Value: value && value.toBase64(), Flags };
 }

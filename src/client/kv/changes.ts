@@ -4,7 +4,6 @@
  */
 import * as wireResponses from "../../wire/api/responses.ts";
 import { hasDotSegment } from "../../domain/kv-limits.ts";
-import { toBase64 } from "../../lib/bytes/base64.ts";
 import { StatusError } from "../http/errors.ts";
 import { parseExactJson } from "../../lib/text/exact-json.ts";
 import { readQuery, readRequest, type HttpClient, type ReadOptions } from "../http/http-client.ts";
@@ -172,7 +171,7 @@ function operation(change: KvChange): string {
   const { item, ttlMs } = change;
   const [always, checked] = item === undefined ? ["set", "cas"] : ["restore", "restore-cas"];
   const state = item === undefined ? ttlMember(ttlMs) : restoreMembers(item, ttlMs);
-  return `{"KV":{"Verb":"${expects === undefined ? always : checked}",${named}${state},"Flags":${change.flags},"Value":"${toBase64(change.value)}"}}`;
+  return `{"KV":{"Verb":"${expects === undefined ? always : checked}",${named}${state},"Flags":${change.flags},"Value":"${change.value.toBase64()}"}}`;
 }
 
 /** Returns the members of a transaction's operation that carry the state, each after a comma. */

@@ -1,5 +1,4 @@
 /** Gives copies of counters their mark, without which `kv sync -prune` would delete them. */
-import { toBase64 } from "../../lib/bytes/base64.ts";
 import type { HttpClient, ReadOptions } from "../http/http-client.ts";
 import { hasCoordination } from "../locks/support.ts";
 import { sendTxn } from "../txn/txn.ts";
@@ -39,7 +38,7 @@ export async function markCounters(
 
 function operationsOf({ key: Key, value, namespace: Namespace }: WrittenKey): readonly object[] {
   return [
-    { KV: { Verb: "check-value", Key, Namespace, Value: toBase64(value) } },
+    { KV: { Verb: "check-value", Key, Namespace, Value: value.toBase64() } },
     { KV: { Verb: "add", Key, Namespace, Delta: 0 } },
   ];
 }

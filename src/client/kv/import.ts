@@ -4,7 +4,6 @@
  * Source for the limits: Consul's documentation of `/v1/txn` (128 operations) and `txn_max_req_len` (512 KiB).
  */
 import { ProconsulError } from "../../lib/errors.ts";
-import { toBase64 } from "../../lib/bytes/base64.ts";
 import { StatusError } from "../http/errors.ts";
 import { readRequest, type HttpClient, type ReadOptions } from "../http/http-client.ts";
 import { apiRoute } from "../http/route.ts";
@@ -103,7 +102,7 @@ function needsTransaction(entry: KvEntry): boolean {
 /** One operation of a transaction. Flags are 64-bit, which `JSON.stringify` cannot write. */
 function operation({ key, value, flags, item }: KvEntry, ttlMs?: number): string {
   const verb = item === undefined ? '"set"' : `"restore"${restoreMembers(item, ttlMs)}`;
-  return `{"KV":{"Verb":${verb},"Key":${JSON.stringify(key)},"Value":"${toBase64(value)}","Flags":${flags}}}`;
+  return `{"KV":{"Verb":${verb},"Key":${JSON.stringify(key)},"Value":"${value.toBase64()}","Flags":${flags}}}`;
 }
 
 /**

@@ -4,7 +4,7 @@
  * Fields are read by hand, because a user's file may spell them in any case, and its expiry and flags need validation.
  */
 import { foldNamespace } from "../../domain/namespaces.ts";
-import { fromBase64, toBase64 } from "../../lib/bytes/base64.ts";
+import { fromBase64 } from "../../lib/bytes/base64.ts";
 import { DecodeError, messageOf } from "../../lib/errors.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { textField, toRecord, type JsonRecord } from "../json/shape.ts";
@@ -17,7 +17,7 @@ export function exportedFields(pair: KvPair): JsonRecord {
   return {
     key: pair.Key,
     flags: pair.Flags,
-    value: toBase64(pair.Value),
+    value: pair.Value.toBase64(),
     ...(pair.ExpiresAt !== undefined && { expiresAt: new Date(pair.ExpiresAt).toISOString() }),
     ...(pair.Item && { item: pair.Item }),
     ...(pair.IsCounter === true && { isCounter: true }),

@@ -4,7 +4,6 @@
  * Keys are strings, since the agent's JSON cannot carry other bytes. Values are bytes. Flags are opaque 64-bit values,
  * so they are `bigint` throughout.
  */
-import { withFields } from "../../lib/collections/with-fields.ts";
 import * as wireKv from "../../wire/kv/structs.ts";
 import { unreachable } from "../../lib/assert.ts";
 import { fromBase64 } from "../../lib/bytes/base64.ts";
@@ -128,7 +127,7 @@ export function requestKey(
   options: KeyReadOptions,
 ): ReturnType<HttpClient["request"]> {
   return client.request({
-    query: withFields(options.query ?? {}, readQuery(options)),
+    query: { ...options.query, ...readQuery(options) },
     mayBeAbsent: true,
     ...apiRoute("GET /v1/kv/{key}", { key: key.replace(/^\//u, "") }),
     ...readRequest(options),
@@ -167,7 +166,7 @@ export async function kvRead(
   key: string,
   options: ReadOptions = {},
 ): Promise<KvReading<KvPair | undefined>> {
-  const { found, index } = await fetchList(client, key, withFields(options, { query: {} }));
+  const { found, index } = await fetchList(client, key, { ...options, query: {} });
   const [first] = found;
   return { found: first === undefined ? undefined : toPair(first), index };
 }

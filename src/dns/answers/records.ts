@@ -1,5 +1,4 @@
 /** Builds DNS records for nodes and service instances. Source: Consul's DNS interface. */
-import { toHex } from "../../lib/bytes/hex-text.ts";
 import { isPort } from "../../wire/definitions/port-rules.ts";
 import type { CheckServiceNode, Node } from "../../wire/structs/catalog.ts";
 import { dnsType, type DnsRecord } from "../../wire/dns/message.ts";
@@ -52,7 +51,7 @@ function nodeName(context: RecordContext, node: string): string | undefined {
 /** `0a000001.addr.dc1.consul.` */
 function nameOfAddress(context: RecordContext, { bytes }: RecordAddress): string {
   const localityLabel = context.peer === "" ? `${context.datacenter}.` : "";
-  return `${toHex(bytes)}.addr.${localityLabel}${domainOf(context.settings, context.questionName)}`;
+  return `${bytes.toHex()}.addr.${localityLabel}${domainOf(context.settings, context.questionName)}`;
 }
 
 /** Builds an A or AAAA record if the query type accepts it. */

@@ -1,9 +1,8 @@
 /** The random ID of a cluster's Raft log: 16 hexadecimal digits, as in etcd. See docs/internals/cluster-id.md. */
-import { toHex } from "../../lib/bytes/hex-text.ts";
 import type { Rng } from "../../lib/rng.ts";
 
 export function newClusterId(rng: Rng): string {
-  return toHex(rng.bytes(8));
+  return rng.bytes(8).toHex();
 }
 
 export function isClusterId(text: string): boolean {

@@ -11,7 +11,6 @@ import { systemNet } from "../../runtime/net/system-net.ts";
 import { noMetrics } from "../../lib/metrics.ts";
 import { until } from "../../runtime/testing/until.ts";
 import { Keyring } from "../../wire/gossip/keyring.ts";
-import { toBase64 } from "../../lib/bytes/base64.ts";
 import { lanChecks } from "../core/serf/lan-checks.ts";
 import {
   addressOf,
@@ -359,10 +358,10 @@ describe("encryption", () => {
     });
     expect(await b.keyring({ operation: "remove", key: key(1) })).toMatchObject({ failureCount: 0 });
     expect(await a.keyring({ operation: "list", key: new Uint8Array(0) })).toMatchObject({
-      keys: { [toBase64(key(2))]: 2 },
-      primaryKeys: { [toBase64(key(2))]: 2 },
+      keys: { [key(2).toBase64()]: 2 },
+      primaryKeys: { [key(2).toBase64()]: 2 },
     });
-    expect(files.at(-1)).toBe(`[\n  "${toBase64(key(2))}"\n]`);
+    expect(files.at(-1)).toBe(`[\n  "${key(2).toBase64()}"\n]`);
     await using c = await startNode("c", encrypted(2));
     await c.join([addressOf(a)], true);
     await untilStatus(b, "c", "alive");

@@ -6,7 +6,6 @@
 import { messageOf } from "../../lib/errors.ts";
 import type { KeyOperationKind } from "../../ports/keyring-pool.ts";
 import { unreachable } from "../../lib/assert.ts";
-import { toBase64 } from "../../lib/bytes/base64.ts";
 import { renderKeyringFile, type Keyring, type KeyringChange } from "../../wire/gossip/keyring.ts";
 import type { KeyOperationResult } from "../core/serf/effects.ts";
 import type { KeyringFile } from "./gossip-files.ts";
@@ -33,7 +32,7 @@ export class KeyringHolder {
     const ring = this.#keyring;
     if (operation === "list") {
       if (ring === undefined) return failed("Keyring is empty (encryption not enabled)");
-      return { problem: "", keys: ring.toBase64(), primaryKey: toBase64(ring.primary) };
+      return { problem: "", keys: ring.toBase64(), primaryKey: ring.primary.toBase64() };
     }
     if (ring === undefined) return failed("No keyring to modify (encryption not enabled)");
     const change = changed(ring, operation, key);

@@ -51,7 +51,7 @@ test("decodes a large value under Node", async () => {
   const { outputs } = await Bun.build({ entrypoints: [join(import.meta.dir, "base64.ts")], target: "node" });
   const input = `${await outputs[0]?.text()}
     const bytes = Buffer.alloc(8_000_000, "value");
-    console.log(bytes.equals(fromBase64(toBase64(bytes))));`;
+    console.log(bytes.equals(fromBase64(bytes.toBase64())));`;
 
   const { stdout, stderr } = spawnSync("node", ["--input-type=module"], { input, encoding: "utf8" });
 

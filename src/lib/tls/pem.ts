@@ -2,8 +2,7 @@
  * Finds PEM blocks (RFC 7468) in a text, however it was pasted together: blocks may be indented, joined without a
  * line end, or have lost their line ends.
  */
-import { toBase64 } from "../bytes/base64.ts";
-import { bytesOf, type ByteString } from "../bytes/byte-string.ts";
+import { isBase64 } from "../bytes/base64.ts";
 
 /** The text between a BEGIN line and its END line. */
 export interface PemSection {
@@ -37,7 +36,7 @@ export function pemSections(text: string): readonly PemSection[] {
 
 /** Renders a block in canonical form, with a line end. */
 export function renderPem(label: string, bytes: Uint8Array): string {
-  const base64 = toBase64(bytes);
+  const base64 = bytes.toBase64();
   const lines = [`-----BEGIN ${label}-----`];
   for (let at = 0; at < base64.length; at += columns) lines.push(base64.slice(at, at + columns));
   return [...lines, `-----END ${label}-----`, ""].join("\n");
@@ -64,6 +63,5 @@ export function splitPlainCertificates(text: string): readonly string[] {
 }
 
 function decodeBase64(base64: string): Uint8Array | undefined {
-  if (base64.length % 4 !== 0 || !/^[A-Za-z0-9+/]*={0,2}$/u.test(base64)) return undefined;
-  return bytesOf(atob(base64) as ByteString);
+  return isBase64(base64) ? Uint8Array.fromBase64(base64) : undefined;
 }

@@ -6,7 +6,6 @@ import { addressOf, memorySnapshot, startNode, untilStatus } from "../../../test
 import type { HostNetwork } from "../../config/address/host-network.ts";
 import { noNetwork } from "../../config/testing/no-network.ts";
 import type { GossipNode } from "../../gossip/node/gossip-node.ts";
-import { toBase64 } from "../../lib/bytes/base64.ts";
 import { Keyring, renderKeyringFile } from "../../wire/gossip/keyring.ts";
 import { initCluster } from "../joining/init.ts";
 import { inspectMachine } from "../joining/machine.ts";
@@ -34,7 +33,7 @@ async function cloneOf({ address }: GossipNode, recorded = address.host): Promis
     nodeFile,
     `# Detected ${recorded} on scripted0. If it is gone\nbind_addr = "${recorded}"\nnode_name = "web"\ndata_dir = "${machine.path("data")}"\n`,
   );
-  machine.write("config/cluster-security.hcl", `encrypt = "${toBase64(key)}"`);
+  machine.write("config/cluster-security.hcl", `encrypt = "${key.toBase64()}"`);
   machine.write("data/node-id", id);
   return machine;
 }

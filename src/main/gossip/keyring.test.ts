@@ -4,7 +4,6 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { silentLog } from "../../lib/log.ts";
 import { rejection } from "../../lib/testing/rejection.ts";
-import { toBase64 } from "../../lib/bytes/base64.ts";
 import { openKeyring } from "./keyring.ts";
 
 test("the keyring file wins, unless it is damaged", async () => {
@@ -15,11 +14,11 @@ test("the keyring file wins, unless it is damaged", async () => {
     ...silentLog,
     warn: (text: string, fields?: object) => lines.push(text + JSON.stringify(fields)),
   };
-  const key = toBase64(new Uint8Array(32).fill(1));
-  const other = toBase64(new Uint8Array(32).fill(2));
+  const key = new Uint8Array(32).fill(1).toBase64();
+  const other = new Uint8Array(32).fill(2).toBase64();
   const open = async (configured: string | undefined): Promise<string | undefined> => {
     const keyring = await openKeyring({ configured, path, log });
-    return keyring === undefined ? undefined : toBase64(keyring.primary);
+    return keyring === undefined ? undefined : keyring.primary.toBase64();
   };
   expect(await open(undefined)).toBeUndefined();
   expect(await open(key)).toBe(key);

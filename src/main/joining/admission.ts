@@ -1,7 +1,6 @@
 /** Answers joining machines, with the keys that only this server's configuration has. */
 import type { Config } from "../../config/config.ts";
 import type { GossipNode } from "../../gossip/node/gossip-node.ts";
-import { toBase64 } from "../../lib/bytes/base64.ts";
 import type { Clock } from "../../lib/clock.ts";
 import type { Job } from "../../lib/scheduling/slicer.ts";
 import type { AuditLog } from "../../ports/audit.ts";
@@ -89,7 +88,7 @@ export async function admitMachine(
     ...tokens,
     CAs: certificatesOf(tls),
     CAKey,
-    GossipKey: lan.primaryKey === undefined ? "" : toBase64(lan.primaryKey),
+    GossipKey: lan.primaryKey === undefined ? "" : lan.primaryKey.toBase64(),
     RetryJoin: joinAddresses(lan.members().filter(({ status }) => status === "alive")),
     Datacenter: datacenter,
     PrimaryDatacenter: config.primaryDatacenter,

@@ -79,7 +79,6 @@ export async function poll(
   attempt: (signal: AbortSignal) => Promise<void>,
   { stop, timeoutMs = startTimeoutMs }: { readonly stop?: AbortSignal; readonly timeoutMs?: number } = {},
 ): Promise<string | undefined> {
-  // Node 20 collects an `AbortSignal.timeout` that only `AbortSignal.any` holds, so that it never fires.
   const timeout = new AbortController();
   using _timer = host.clock.after(timeoutMs, () => timeout.abort());
   const signal = stop === undefined ? timeout.signal : AbortSignal.any([timeout.signal, stop]);

@@ -2,7 +2,6 @@
 import { aclNotFound } from "../../domain/errors/codes.ts";
 import { hasCode } from "../../domain/errors/match.ts";
 import { parseMachineLabels, type TokenPurpose } from "../../domain/joining/machine-tokens.ts";
-import { toBase64 } from "../../lib/bytes/base64.ts";
 import { isUuid } from "../../server/acl/common.ts";
 import { hashSecret } from "../../server/joining/secrets.ts";
 import { joinAddresses } from "../../wire/gossip/agent-tags.ts";
@@ -53,7 +52,7 @@ export async function verifyMember(deps: JoiningDeps, request: VerifyRequest): P
     CAs,
     HasAgentToken: true,
     HasDNSToken: await isKnown(deps, request, "DNS"),
-    HasGossipKey: request.GossipKeyHash === hashSecret(toBase64(lan.primaryKey ?? new Uint8Array(0))),
+    HasGossipKey: request.GossipKeyHash === hashSecret((lan.primaryKey ?? new Uint8Array(0)).toBase64()),
     RetryJoin: joinAddresses(lan.members().filter(({ status }) => status === "alive")),
     ExternalLog: consensus.status().externalLog?.engine ?? "",
   };

@@ -1,7 +1,6 @@
 /** Builds the auto-config response for an authorized client. Source: Consul's AutoConfig endpoint. */
 import type { Config } from "../../config/config.ts";
 import type { GossipNode } from "../../gossip/node/gossip-node.ts";
-import { toBase64 } from "../../lib/bytes/base64.ts";
 import { millisecondNs, renderDuration } from "../../lib/duration.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
@@ -50,7 +49,7 @@ export async function configurationFor(
         key === undefined
           ? null
           : {
-              Key: toBase64(key),
+              Key: key.toBase64(),
               VerifyIncoming: gossip.verifyIncoming,
               VerifyOutgoing: gossip.verifyOutgoing,
             },

@@ -7,7 +7,6 @@ import { restartWarnings } from "../../config/reload.ts";
 import { withSetting, type SettingTree, type SettingValue } from "../../config/settings.ts";
 import { testLoad } from "../../config/testing/kit.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
-import { toBase64 } from "../../lib/bytes/base64.ts";
 import { silentLog, type LogFields } from "../../lib/log.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import type { ConsensusStatus } from "../../ports/consensus.ts";
@@ -21,7 +20,7 @@ import { initialAutopilot } from "../server/leader.ts";
 import { StoredSettings } from "./stored-settings.ts";
 
 const hostId = "11111111-2222-3333-4444-555555555555";
-const gossipKey = (fill: number): string => toBase64(new Uint8Array(32).fill(fill));
+const gossipKey = (fill: number): string => new Uint8Array(32).fill(fill).toBase64();
 const entry = (protocol: string): SettingValue => [{ kind: "service-defaults", name: "web", protocol }];
 const secrets = ["secret-1", "secret-2"] as const;
 
@@ -67,7 +66,7 @@ async function firstRun(tree: SettingTree) {
   const { encryptKey } = config.gossip;
   const pool = {
     isEncrypted: encryptKey !== undefined,
-    hasKey: (key: Uint8Array) => toBase64(key) === encryptKey,
+    hasKey: (key: Uint8Array) => key.toBase64() === encryptKey,
   };
   const nodeId = config.hostNodeId ? hostId : hostId.replace("1", "9");
   const tokenFile = { read: async () => JSON.stringify(persisted), write: async () => undefined };

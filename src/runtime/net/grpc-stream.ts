@@ -1,7 +1,6 @@
 /** Implements a server-side `GrpcCall` on an HTTP/2 stream. */
 import { constants, type IncomingHttpHeaders, type ServerHttp2Stream } from "node:http2";
 import type { BufferBudget } from "../../lib/async/buffer-budget.ts";
-import { toBase64 } from "../../lib/bytes/base64.ts";
 import { BodyTooLargeError } from "../../lib/errors.ts";
 import type { GrpcCall } from "../../rpc/grpc/grpc-call.ts";
 import { grpcStatus } from "../../wire/grpc/framing.ts";
@@ -105,7 +104,7 @@ class ResponseWriter {
         "grpc-message": encodeURIComponent(message.slice(0, messageLengthMax).toWellFormed()),
         ...(details === undefined
           ? {}
-          : { "grpc-status-details-bin": toBase64(details).replace(/=+$/u, "") }),
+          : { "grpc-status-details-bin": details.toBase64({ omitPadding: true }) }),
       });
       // Resets the stream so that the client stops sending; its data is dropped. Deferred, because on Node an immediate
       // reset would overtake the trailers.

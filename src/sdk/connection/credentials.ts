@@ -1,7 +1,6 @@
 import { ClientUseError } from "../../client/http/errors.ts";
 import { tokenHeader } from "../../client/http/token-rotation.ts";
 import { parseToken } from "../../domain/token-text.ts";
-import { toBase64 } from "../../lib/bytes/base64.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { decodeTextFile } from "../../lib/text/text-file.ts";
 import type { ConsulOptions } from "../options.ts";
@@ -28,7 +27,7 @@ export class Credentials {
     const pair = auth === undefined || auth.includes(":") ? auth : `${auth}:`;
     return {
       ...(token === "" ? {} : { [tokenHeader]: token }),
-      ...(pair === undefined ? {} : { Authorization: `Basic ${toBase64(new TextEncoder().encode(pair))}` }),
+      ...(pair === undefined ? {} : { Authorization: `Basic ${new TextEncoder().encode(pair).toBase64()}` }),
     };
   }
 

@@ -1,7 +1,6 @@
 /** Observes an election through its key, without a session. */
 import type { ReadOptions } from "../../client/http/http-client.ts";
 import { kvRead, type KvPair } from "../../client/kv/kv.ts";
-import { toBase64 } from "../../lib/bytes/base64.ts";
 import type { Exchange } from "../exchange.ts";
 import type { CallOptions, WatchOptions } from "../options.ts";
 import type { ElectionLeader } from "./types.ts";
@@ -26,7 +25,7 @@ export async function* watchLeader(
     const reading = { ...exchange.consistency(options), ...blocking };
     const { found, index } = await kvRead(exchange.client(options), key, reading);
     const leader = toLeader(found);
-    return { value: found, index, identity: leader ? `${leader.session} ${toBase64(leader.bytes)}` : "" };
+    return { value: found, index, identity: leader ? `${leader.session} ${leader.bytes.toBase64()}` : "" };
   };
   const name = `watchLeader ${key}`;
   for await (const pair of exchange.changes({ name, key: name, topic: `key:${key}`, read }, options)) {

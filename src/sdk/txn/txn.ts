@@ -3,7 +3,6 @@ import { anyObject, listOf } from "../../client/json/reader.ts";
 import { durationParameter } from "../../client/http/duration-parameter.ts";
 import { toPair } from "../../client/kv/kv.ts";
 import { sendTxn, type TxnReply } from "../../client/txn/txn.ts";
-import { toBase64 } from "../../lib/bytes/base64.ts";
 import { ConsulError } from "../errors.ts";
 import type { Exchange } from "../exchange.ts";
 import { toKey } from "../keys.ts";
@@ -65,7 +64,7 @@ function toWire(operation: AnyOperation): object {
   if (verb === "delete-tree" && Key === "") {
     throw new TypeError("txn: an empty prefix would delete every key");
   }
-  const Value = toBase64(typeof value === "object" ? value : new TextEncoder().encode(String(value)));
+  const Value = typeof value === "object" ? value : new TextEncoder().encode(String(value)).toBase64();
   const TTL = durationParameter(ttlMs === undefined ? undefined : Math.max(1, ttlMs));
   return {
     KV: {

@@ -47,6 +47,5 @@ export function formerStateIds(
 /** Encodes a serial number as big-endian bytes. */
 export function serialBytes(serial: number): Uint8Array {
   const hex = serial.toString(16);
-  const even = hex.padStart(hex.length + (hex.length % 2), "0");
-  return Uint8Array.from(even.match(/../gu) ?? [], (pair) => Number.parseInt(pair, 16));
+  return Uint8Array.fromHex(hex.padStart(hex.length + (hex.length % 2), "0"));
 }

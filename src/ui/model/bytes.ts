@@ -1,5 +1,5 @@
 /** Hex and base64 formatting of binary values. */
-import { toHex } from "../../lib/bytes/hex-text.ts";
+import { hexText } from "../../lib/bytes/hex-text.ts";
 
 const rowBytes = 16;
 
@@ -14,9 +14,7 @@ export function renderHex(bytes: Uint8Array): string {
 export function parseHex(text: string): Uint8Array | undefined {
   const digits = text.replace(/\s+/gu, "");
   if (digits.length % 2 === 1 || /[^0-9a-f]/iu.test(digits)) return undefined;
-  return Uint8Array.from({ length: digits.length / 2 }, (_, at) =>
-    Number.parseInt(digits.slice(at * 2, at * 2 + 2), 16),
-  );
+  return Uint8Array.fromHex(digits);
 }
 
 /** Renders offset, hex and ASCII columns, like `hexdump -C`. */
@@ -42,5 +40,5 @@ export function sameBytes(one: Uint8Array, other: Uint8Array): boolean {
 }
 
 function pairs(bytes: Uint8Array): string {
-  return toHex(bytes, " ");
+  return hexText(bytes, " ");
 }

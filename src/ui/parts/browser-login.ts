@@ -6,7 +6,6 @@ import { beginBrowserLogin, endBrowserLogin } from "../../client/acl/login.ts";
 import { ClientUseError } from "../../client/http/errors.ts";
 import type { HttpClient } from "../../client/http/http-client.ts";
 import { openWebClient } from "../../client/http/web-client.ts";
-import { toHex } from "../../lib/bytes/hex-text.ts";
 
 export interface PendingLogin {
   readonly method: string;
@@ -40,7 +39,7 @@ export function openLoginClient({
 /** Redirects to the provider. Rejects if the agent refuses or returns a non-HTTP URL. */
 export async function startOidcLogin(login: Omit<PendingLogin, "nonce">, backTo: string): Promise<void> {
   // `randomUUID` is unavailable over plain HTTP.
-  const nonce = toHex(crypto.getRandomValues(new Uint8Array(16)));
+  const nonce = crypto.getRandomValues(new Uint8Array(16)).toHex();
   const address = await beginBrowserLogin(openLoginClient(login), {
     AuthMethod: login.method,
     ClientNonce: nonce,

@@ -5,7 +5,7 @@
  * since `consul keyring` prints them. Source: memberlist's keyring; Serf's keyring file.
  */
 import { DecodeError, messageOf } from "../../lib/errors.ts";
-import { fromBase64, toBase64 } from "../../lib/bytes/base64.ts";
+import { fromBase64 } from "../../lib/bytes/base64.ts";
 import { parseJsonDocument } from "../schema/json-document.ts";
 
 /** Result of a keyring operation. */
@@ -75,7 +75,7 @@ export class Keyring {
 
   /** Returns all keys in base64, primary first. */
   toBase64(): readonly string[] {
-    return this.keys.map(toBase64);
+    return this.keys.map((key) => key.toBase64());
   }
 
   #without(key: Uint8Array): readonly Uint8Array[] {

@@ -8,7 +8,6 @@
 import { DecodeError } from "../../lib/errors.ts";
 import { joinBytes } from "../../lib/bytes/join-bytes.ts";
 import { sameBytes } from "../../lib/bytes/same-bytes.ts";
-import { fromHex } from "../x509/der.ts";
 
 /** Entries of the static table (appendix A). Dynamic indexes follow them. */
 const staticCount = 61;
@@ -111,7 +110,7 @@ export function nameMatcher(
   huffmanHex: string,
   index?: number,
 ): (field: HeaderField) => boolean {
-  const coded = fromHex(huffmanHex);
+  const coded = Uint8Array.fromHex(huffmanHex);
   const literals = [shortString(text), Uint8Array.of(0x80 | coded.length, ...coded)];
   return ({ name }) =>
     typeof name === "number" ? name === index : literals.some((one) => sameBytes(one, name));

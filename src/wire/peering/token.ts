@@ -3,7 +3,7 @@
  *
  * Source: Consul's structs.PeeringToken.
  */
-import { fromBase64, toBase64 } from "../../lib/bytes/base64.ts";
+import { fromBase64 } from "../../lib/bytes/base64.ts";
 import { Locality } from "../definitions/service.ts";
 import type { Infer } from "../schema/codec.ts";
 import { list, ptr } from "../schema/collections.ts";
@@ -27,7 +27,7 @@ export const PeeringToken = struct("PeeringToken", {
 export type PeeringToken = Infer<typeof PeeringToken>;
 
 export function renderPeeringToken(token: PeeringToken): string {
-  return toBase64(new TextEncoder().encode(PeeringToken.json(token)));
+  return new TextEncoder().encode(PeeringToken.json(token)).toBase64();
 }
 
 /** Ignores whitespace, such as line breaks added by a terminal. Throws `DecodeError`. */

@@ -3,7 +3,6 @@
  * HCL's one-element list for an object. An empty list and an empty map stand for each other, as PHP and Lua write them,
  * and an integer loses its fraction. Source: Consul's config entry decoder.
  */
-import { toBase64 } from "../../lib/bytes/base64.ts";
 import type { Codec, FormMember, JsonObject, JsonValue, ScalarKind } from "./codec.ts";
 import { isJsonArray } from "./collections.ts";
 import { normalized } from "./free-form.ts";
@@ -75,7 +74,7 @@ function scalarOf(kind: ScalarKind, value: JsonValue): JsonValue {
   if (kind === "int" && typeof value === "number") return Math.trunc(value) + 0;
   if (kind === "int" || kind === "float") return numberOf(value);
   // The string is taken literally, not as base64.
-  if (kind === "bytes") return typeof value === "string" ? toBase64(new TextEncoder().encode(value)) : value;
+  if (kind === "bytes") return typeof value === "string" ? new TextEncoder().encode(value).toBase64() : value;
   if (kind === "any") {
     return isJsonArray(value) && value.length === 1
       ? withoutBlocks(normalized(value[0] ?? null, "none"))

@@ -5,7 +5,7 @@ import { DecodeError } from "../../lib/errors.ts";
 import { lacksUnit, missingUnitText } from "../../lib/duration.ts";
 import { parseGoDuration, renderGoDuration } from "../../lib/go/duration.ts";
 import { int64Max, int64Min, uint64Max } from "../../lib/go/integers.ts";
-import { fromBase64, toBase64 } from "../../lib/bytes/base64.ts";
+import { fromBase64 } from "../../lib/bytes/base64.ts";
 import type { Origin } from "../msgpack/reader.ts";
 import { jsonMismatch, type Codec, type JsonValue } from "./codec.ts";
 import { quoteJson } from "./json-text.ts";
@@ -265,7 +265,7 @@ export const bytes: Codec<Uint8Array | null> = {
   isEmpty: (value) => value === null || value.length === 0,
   encode: (writer, value) => (value === null ? writer.nil() : writer.bytes(value)),
   decode: (reader) => reader.bytes(),
-  json: (value) => (value === null ? "null" : `"${toBase64(value)}"`),
+  json: (value) => (value === null ? "null" : `"${value.toBase64()}"`),
   fromJson: (value, path) => {
     if (value === null) return null;
     if (typeof value !== "string") throw jsonMismatch(value, path, "[]uint8");

@@ -1,5 +1,4 @@
 /** Extracts the host names that a TLS server certificate is valid for. */
-import { toHex } from "../../lib/bytes/hex-text.ts";
 import { DerReader, contextTag, tag } from "./der.ts";
 import { extensionIds } from "./extensions.ts";
 import { readExtensions, readNames } from "./read-leaf.ts";
@@ -38,7 +37,7 @@ function commonNames(subject: DerReader): readonly string[] {
   const names: string[] = [];
   while (!subject.atEnd) {
     const part = subject.inside(tag.set).inside();
-    const id = toHex(part.next(tag.oid).content);
+    const id = part.next(tag.oid).content.toHex();
     const text = new TextDecoder().decode(part.next().content);
     // Skip display names, such as those with spaces.
     if (id === commonNameId && /^[\w*.-]+$/u.test(text)) names.push(text);

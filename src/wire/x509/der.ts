@@ -104,11 +104,3 @@ export class DerReader {
 function malformed(reason: string): DecodeError {
   return new DecodeError(`x509: malformed DER: ${reason}`);
 }
-
-export function fromHex(text: string): Uint8Array {
-  const bytes = new Uint8Array(text.length / 2);
-  for (let at = 0; at < bytes.length; at += 1) {
-    bytes[at] = Number.parseInt(text.slice(2 * at, 2 * at + 2), 16);
-  }
-  return bytes;
-}

@@ -2,7 +2,7 @@
 import { DecodeError } from "../../lib/errors.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { isIpv4, type IpBytes } from "../../lib/ip.ts";
-import { der, fromHex, contextTag, tag } from "./der.ts";
+import { der, contextTag, tag } from "./der.ts";
 
 /** Extended key usage: TLS server or client authentication. */
 export type TlsRole = "server" | "client";
@@ -55,7 +55,7 @@ const usages = { authority: [1, 0x86], mesh: [3, 0xb8], tls: [5, 0xa0] } as cons
  */
 export function encodeExtensions(spec: ExtensionSpec, hasSubject = true): Uint8Array {
   const usage = usages[spec.isAuthority ? "authority" : spec.isForMesh === true ? "mesh" : "tls"];
-  const roles = spec.roles.map((role) => der(tag.oid, fromHex(roleIds[role])));
+  const roles = spec.roles.map((role) => der(tag.oid, Uint8Array.fromHex(roleIds[role])));
   const hasNames = spec.dnsNames.length + spec.ipAddresses.length + spec.uris.length > 0;
   const all = [
     extension("keyUsage", der(tag.bitString, Uint8Array.from(usage)), true),
@@ -111,7 +111,7 @@ const yes = Uint8Array.of(tag.boolean, 1, 0xff);
 
 function extension(id: keyof typeof extensionIds, value: Uint8Array, critical = false): Uint8Array {
   const parts = [
-    der(tag.oid, fromHex(extensionIds[id])),
+    der(tag.oid, Uint8Array.fromHex(extensionIds[id])),
     ...(critical ? [yes] : []),
     der(tag.octetString, value),
   ];

@@ -1,8 +1,7 @@
 /** Parses the fields that decide whether a TLS peer accepts a certificate. Source: RFC 5280 section 4.2. */
-import { toHex } from "../../lib/bytes/hex-text.ts";
 import type { IpBytes, IpNetwork } from "../../lib/ip.ts";
 import { DecodeError } from "../../lib/errors.ts";
-import { DerReader, contextTag, fromHex, tag, type DerValue } from "./der.ts";
+import { DerReader, contextTag, tag, type DerValue } from "./der.ts";
 import { extensionIds, roleIds, type TlsRole } from "./extensions.ts";
 import type { NameTrees } from "./read-certificate.ts";
 import { listExtensions, readNames } from "./read-leaf.ts";
@@ -46,7 +45,7 @@ export function readConstraints(certificate: Uint8Array): CertificateConstraints
   const purposes = open("extendedKeyUsage")
     ?.inside()
     .rest()
-    .map(({ content }) => toHex(content));
+    .map(({ content }) => content.toHex());
 
   const names = readNames(values.get(extensionIds.subjectAltName) ?? Uint8Array.of(tag.sequence, 0));
   const trees = open("nameConstraints")?.inside();
@@ -111,7 +110,7 @@ function widen(address: Uint8Array): IpBytes {
 
 function dotted(hex: string): string {
   const [first = 0, ...others] = (hex.match(/(?:[89a-f].)*[0-7]./gu) ?? []).map((arc) =>
-    fromHex(arc).reduce((sum, digit) => sum * 128 + (digit & 0x7f), 0),
+    Uint8Array.fromHex(arc).reduce((sum, digit) => sum * 128 + (digit & 0x7f), 0),
   );
   const top = Math.min(2, Math.floor(first / 40));
   return [top, first - 40 * top, ...others].join(".");

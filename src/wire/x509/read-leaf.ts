@@ -1,6 +1,5 @@
 /** Fast parser for the few fields that are read from every issued leaf certificate. */
 import { byteString } from "../../lib/bytes/byte-string.ts";
-import { toHex } from "../../lib/bytes/hex-text.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { DerReader, contextTag, tag } from "./der.ts";
 import { extensionIds } from "./extensions.ts";
@@ -78,7 +77,7 @@ export function listExtensions(reader: DerReader): readonly Extension[] {
   const found: Extension[] = [];
   while (!all.atEnd) {
     const one = all.inside();
-    const id = toHex(one.next(tag.oid).content);
+    const id = one.next(tag.oid).content.toHex();
     const isCritical = (one.maybe(tag.boolean)?.content[0] ?? 0) !== 0;
     found.push({ id, isCritical, value: one.next(tag.octetString).content });
   }

@@ -1,5 +1,4 @@
 /** Certificate signing requests (CSRs). Source: RFC 2986. */
-import { toHex } from "../../lib/bytes/hex-text.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { parseIp, type IpBytes } from "../../lib/ip.ts";
 import { der, DerReader, contextTag, tag } from "./der.ts";
@@ -63,7 +62,7 @@ function requestedSans(fields: DerReader): ReturnType<typeof readNames> | undefi
   const attributes = new DerReader(fields.maybe(contextTag(0))?.content ?? new Uint8Array());
   while (!attributes.atEnd) {
     const attribute = attributes.inside();
-    if (toHex(attribute.next(tag.oid).content) !== toHex(extensionRequest)) continue;
+    if (attribute.next(tag.oid).content.toHex() !== extensionRequest.toHex()) continue;
     const wanted = readExtensions(attribute.inside(tag.set)).get(extensionIds.subjectAltName);
     if (wanted !== undefined) return readNames(wanted);
   }

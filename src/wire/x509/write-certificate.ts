@@ -1,8 +1,7 @@
 /** Encodes the TBSCertificate and the signed certificate. Source: RFC 5280 section 4.1. */
 import { assert } from "../../lib/assert.ts";
-import { toHex } from "../../lib/bytes/hex-text.ts";
 import { DecodeError } from "../../lib/errors.ts";
-import { der, fromHex, contextTag, tag } from "./der.ts";
+import { der, contextTag, tag } from "./der.ts";
 import { encodeExtensions, type ExtensionSpec } from "./extensions.ts";
 
 /** Signature algorithm: key type and hash. */
@@ -74,12 +73,12 @@ export function encodeCertificate(
 
 /** Returns the scheme's AlgorithmIdentifier in DER. */
 export function algorithmBytes(scheme: SignatureScheme): Uint8Array {
-  return fromHex(schemes[scheme]);
+  return Uint8Array.fromHex(schemes[scheme]);
 }
 
 /** Inverts `algorithmBytes`. Returns `undefined` for an unsupported algorithm. */
 export function schemeOfAlgorithm(bytes: Uint8Array): SignatureScheme | undefined {
-  const wanted = toHex(bytes);
+  const wanted = bytes.toHex();
   return (Object.keys(schemes) as SignatureScheme[]).find((one) => schemes[one] === wanted);
 }
 

@@ -1,5 +1,4 @@
 /** Test helpers that build bearer tokens for `aws-iam` logins. */
-import { toBase64 } from "../../../lib/bytes/base64.ts";
 
 type Headers = Readonly<Record<string, readonly string[]>>;
 
@@ -10,7 +9,7 @@ export interface BearerTokenParts {
   readonly body?: string;
 }
 
-const text = (value: string): string => toBase64(new TextEncoder().encode(value));
+const text = (value: string): string => new TextEncoder().encode(value).toBase64();
 
 /** A dummy signature; the AWS mocks do not verify it. */
 export const signature: Headers = {

@@ -1,7 +1,6 @@
 /** Text helpers for printing tokens, policies, roles and auth methods. */
 import type { AclLink, NodeIdentity, ServiceIdentity, TemplatedPolicy } from "../../../client/acl/rows.ts";
 import { fromBase64 } from "../../../lib/bytes/base64.ts";
-import { toHex } from "../../../lib/bytes/hex-text.ts";
 
 /** Label column width and line indent. */
 export interface Layout {
@@ -43,7 +42,7 @@ export function metaFields(row: {
   readonly CreateIndex: number;
   readonly ModifyIndex: number;
 }): readonly (readonly [string, string])[] {
-  const hash = toHex(fromBase64(row.Hash ?? ""));
+  const hash = fromBase64(row.Hash ?? "").toHex();
   return [
     ...("Hash" in row ? [["Hash", hash] as const] : []),
     ["Create Index", String(row.CreateIndex)],

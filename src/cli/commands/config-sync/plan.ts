@@ -11,7 +11,6 @@ import { isChange, ownershipProblem, planSteps, type PlanStep } from "../../../c
 import { protectReferenced } from "../../../client/config-sync/prune.ts";
 import type { HttpClient } from "../../../client/http/http-client.ts";
 import { changedPaths } from "../../../client/snapshot/fields.ts";
-import { toBase64 } from "../../../lib/bytes/base64.ts";
 import { escapeInline } from "../../../lib/text/characters.ts";
 import { textAt } from "../../../lib/text/json-path.ts";
 import type { Progress } from "../../output/progress.ts";
@@ -45,7 +44,7 @@ export async function readPlan(run: SyncRun, progress: Progress): Promise<Plan> 
       "Rules",
     );
     const isProved = [false, true].some(
-      (HasBlocks) => toBase64(policyHash({ ...listed, Rules, HasBlocks })) === hash,
+      (HasBlocks) => policyHash({ ...listed, Rules, HasBlocks }).toBase64() === hash,
     );
     return isProved ? Rules : undefined;
   };

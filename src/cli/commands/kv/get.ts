@@ -5,7 +5,6 @@ import { kvGetAt, kvRange, kvRangeKeys, type KvRangeOptions } from "../../../cli
 import { clientFlags, connect, serverFlags, staleOption, tenancyFlags } from "../../client-flags.ts";
 import { connectForList } from "../../list-client.ts";
 import { CommandFailure, defineCommand, orFail, takeArgument, type CommandContext } from "../../command.ts";
-import { toBase64 } from "../../../lib/bytes/base64.ts";
 import { boolFlag, intFlag, stringFlag } from "../../../lib/go/flag-table.ts";
 import { renderPairHead } from "./text.ts";
 import { writeValue } from "../../output/terminal.ts";
@@ -35,7 +34,7 @@ type Context = CommandContext<typeof flags>;
 function write(context: Context, head: string, value: Uint8Array): void {
   const { stdout } = context.host;
   stdout.write(head);
-  if (context.flags.base64) stdout.write(toBase64(value));
+  if (context.flags.base64) stdout.write(value.toBase64());
   // Only a bare value is exact on a terminal too.
   else if (head === "") stdout.write(value);
   else writeValue(stdout, value);
@@ -61,7 +60,7 @@ function writePairs(context: Context, pairs: readonly KvPair[]): void {
 function pairJson(pair: KvPair, { withValue }: { readonly withValue: boolean }): object {
   return {
     ...pair,
-    Value: withValue ? toBase64(pair.Value) : undefined,
+    Value: withValue ? pair.Value.toBase64() : undefined,
     ExpiresAt: jsonTime(pair.ExpiresAt),
     Namespace: pair.Namespace || undefined,
     Partition: pair.Partition || undefined,

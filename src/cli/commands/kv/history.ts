@@ -15,7 +15,6 @@ import { diffVersions, versionTime } from "./diff.ts";
 import { unkeptAdvice } from "./unkept.ts";
 import { writeValue } from "../../output/terminal.ts";
 import { formatFlag, isJsonWanted, jsonTime, printJson } from "../../output/format.ts";
-import { toBase64 } from "../../../lib/bytes/base64.ts";
 import { withProgress } from "../../output/progress.ts";
 
 const flags = {
@@ -54,7 +53,11 @@ function cells(change: KvChange): readonly string[] {
 }
 
 function versionJson(version: KvVersion, { withValue }: { readonly withValue: boolean }): object {
-  return { ...version, Time: jsonTime(version.Time), Value: withValue ? toBase64(version.Value) : undefined };
+  return {
+    ...version,
+    Time: jsonTime(version.Time),
+    Value: withValue ? version.Value.toBase64() : undefined,
+  };
 }
 
 async function listDeleted(context: Context, client: HttpClient, prefix: string): Promise<void> {

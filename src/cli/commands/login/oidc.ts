@@ -3,7 +3,6 @@ import type { AclToken } from "../../../client/acl/rows.ts";
 import { beginBrowserLogin, endBrowserLogin } from "../../../client/acl/login.ts";
 import { ClientUseError } from "../../../client/http/errors.ts";
 import type { HttpClient } from "../../../client/http/http-client.ts";
-import { toHex } from "../../../lib/bytes/hex-text.ts";
 import { ChildError } from "../../../lib/errors/child-error.ts";
 import { ProconsulError } from "../../../lib/errors.ts";
 import { renderHostPort } from "../../../lib/ip.ts";
@@ -57,7 +56,7 @@ export async function browserLogin(
   { method, meta, listenAt }: BrowserPlan,
 ): Promise<AclToken | undefined> {
   const at = parseListenAddress(listenAt);
-  const login = { AuthMethod: method, ClientNonce: toHex(host.randomBytes(nonceBytes)) };
+  const login = { AuthMethod: method, ClientNonce: host.randomBytes(nonceBytes).toHex() };
   const visits = new CallbackHandler((code, State) =>
     endBrowserLogin(client, { ...login, State, Code: code }),
   );

@@ -2,7 +2,6 @@
 import * as queues from "../../../client/queues/queues.ts";
 import { queuePrefix } from "../../../client/queues/queue-claim.ts";
 import { parentOfSequenceKey } from "../../../domain/sequence-keys.ts";
-import { toBase64 } from "../../../lib/bytes/base64.ts";
 import { renderGoDurationMs } from "../../../lib/go/duration.ts";
 import { boolFlag, optionalDurationFlag, optionalIntFlag } from "../../../lib/go/flag-table.ts";
 import { CommandFailure, defineCommand, orFail, takeArgument, type Command } from "../../command.ts";
@@ -160,7 +159,7 @@ export const queueDeadCommand = defineCommand({
         context,
         letters.map((one) => ({
           ...one,
-          Value: toBase64(one.Value),
+          Value: one.Value.toBase64(),
           Time: jsonTime(one.Time),
           ExpiresAt: jsonTime(one.ExpiresAt),
         })),

@@ -1,5 +1,4 @@
 /** `sites ui`: serves one page for all sites on loopback. */
-import { toHex } from "../../../lib/bytes/hex-text.ts";
 import { durationFlag, intFlag, listFlag } from "../../../lib/go/flag-table.ts";
 import { Interrupts, unlessAborted } from "../../child.ts";
 import { CommandFailure, defineCommand, orFail, takeArgument } from "../../command.ts";
@@ -48,7 +47,7 @@ keys stay in this process. The sites are polled once for all open tabs, and not 
 
     const sites = await loadSites(context, "read");
     const files = await orFail(host.loadSitesPage(), (reason) => reason);
-    const secret = toHex(host.randomBytes(secretBytes));
+    const secret = host.randomBytes(secretBytes).toHex();
 
     using poller = new SitePoller(sites, options);
     const served = { secret, files, overview: () => poller.read() };

@@ -4,7 +4,6 @@
  */
 import { basename } from "node:path";
 import { crc32 } from "../../../lib/bytes/crc32.ts";
-import { toHex } from "../../../lib/bytes/hex-text.ts";
 import { ignoreFileError } from "../../../lib/errors/file-error.ts";
 import type { CliHost } from "../../host.ts";
 
@@ -33,7 +32,7 @@ function hostTag({ processes }: UnverifiedHost): string {
 
 export function unverifiedPath(host: UnverifiedHost, file: string): string {
   const { folder, stem } = splitPath(file);
-  return `${folder}${stem}.${hostTag(host)}-${host.processes.ownPid}-${toHex(host.randomBytes(4))}.unverified`;
+  return `${folder}${stem}.${hostTag(host)}-${host.processes.ownPid}-${host.randomBytes(4).toHex()}.unverified`;
 }
 
 /**

@@ -1,7 +1,6 @@
 /** Clusters for fetching remote JWKS. */
 import { parseIp } from "../../../lib/ip.ts";
 import type { JWTProvider, RemoteJWKS } from "../../../wire/structs/config/jwt-provider.ts";
-import { toBase64 } from "../../../lib/bytes/base64.ts";
 import { anyFamilyFields } from "./dns-clusters.ts";
 import { jwksClusterName } from "../authorization/jwt.ts";
 import { durationOfNs, extension, socketAddress, type Message } from "../proto.ts";
@@ -69,7 +68,7 @@ type TrustedCa = NonNullable<
 >;
 
 function sourceOf(ca: TrustedCa): Message | undefined {
-  if (ca.InlineBytes !== null && ca.InlineBytes.length > 0) return { inlineBytes: toBase64(ca.InlineBytes) };
+  if (ca.InlineBytes !== null && ca.InlineBytes.length > 0) return { inlineBytes: ca.InlineBytes.toBase64() };
   if (ca.InlineString !== "") return { inlineString: ca.InlineString };
   if (ca.EnvironmentVariable !== "") return { environmentVariable: ca.EnvironmentVariable };
   return ca.Filename === "" ? undefined : { filename: ca.Filename };

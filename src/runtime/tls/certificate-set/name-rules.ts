@@ -1,5 +1,4 @@
 /** The runtime's name constraints other than on DNS names and IP addresses. Go ignores some, and is laxer in others. */
-import { toHex } from "../../../lib/bytes/hex-text.ts";
 import { DerReader, type DerValue } from "../../../wire/x509/der.ts";
 import type { CertificateConstraints } from "../../../wire/x509/read-constraints.ts";
 import { parsed } from "../key-pair.ts";
@@ -66,7 +65,7 @@ function relativeNames(name: Uint8Array): readonly (readonly { id: string; value
     .map((set) =>
       new DerReader(set.content).rest().map(({ content }) => {
         const attribute = new DerReader(content);
-        return { id: toHex(attribute.next().content), value: attribute.next().content };
+        return { id: attribute.next().content.toHex(), value: attribute.next().content };
       }),
     );
 }

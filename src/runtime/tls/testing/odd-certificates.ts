@@ -1,7 +1,7 @@
 /** Builds certificates that the product's own CA never issues. */
 import { constants, createHash, generateKeyPairSync, sign, type KeyObject } from "node:crypto";
 import { renderPem } from "../../../lib/tls/pem.ts";
-import { contextTag, der, fromHex, tag } from "../../../wire/x509/der.ts";
+import { contextTag, der, tag } from "../../../wire/x509/der.ts";
 import { extensionIds } from "../../../wire/x509/extensions.ts";
 import { validityBytes } from "../../../wire/x509/write-certificate.ts";
 
@@ -44,7 +44,7 @@ const algorithms: Readonly<Record<string, string>> = {
 const yes = der(tag.boolean, Uint8Array.of(0xff));
 const sequence = (...parts: readonly Uint8Array[]): Uint8Array => der(tag.sequence, ...parts);
 const integer = (value: number): Uint8Array => der(tag.integer, Uint8Array.of(value));
-const oid = (hex: string): Uint8Array => der(tag.oid, fromHex(hex));
+const oid = (hex: string): Uint8Array => der(tag.oid, Uint8Array.fromHex(hex));
 const nameOf = (name: string): Uint8Array =>
   name === "" ? sequence() : sequence(der(tag.set, sequence(oid("550403"), der(0x0c, Buffer.from(name)))));
 const keyId = (label: string): Uint8Array => createHash("sha1").update(label).digest();
@@ -74,7 +74,7 @@ const subtrees = (kind: number, names: readonly string[]): Uint8Array =>
 const purposes = { server: "2b06010505070301", client: "2b06010505070302", any: "551d2500" };
 
 export const ext = {
-  raw: (id: string, hex: string, isCritical = false) => extension(id, fromHex(hex), isCritical),
+  raw: (id: string, hex: string, isCritical = false) => extension(id, Uint8Array.fromHex(hex), isCritical),
   authority: (...pathLength: readonly number[]) =>
     extension(extensionIds.basicConstraints, sequence(yes, ...pathLength.map(integer)), true),
   usage: (bits: number) => extension(extensionIds.keyUsage, der(tag.bitString, Uint8Array.of(0, bits))),
@@ -102,7 +102,7 @@ export function oddCertificate(spec: OddSpec): OddCertificate {
   const keys = spec.keys ?? generateKeyPairSync("ec", { namedCurve: "P-256" });
   const issuer = spec.issuer ?? { name, keys };
   const key = issuer.keys.privateKey;
-  const algorithm = fromHex(algorithms[scheme ?? key.asymmetricKeyType ?? ""] ?? "");
+  const algorithm = Uint8Array.fromHex(algorithms[scheme ?? key.asymmetricKeyType ?? ""] ?? "");
 
   const atMs = (day: number): number => Date.now() + day * 86_400_000;
   const body = sequence(

@@ -1,5 +1,4 @@
 /** Diffs the rows of a secondary datacenter against the primary's. */
-import { toBase64 } from "../../../lib/bytes/base64.ts";
 
 /** The compared part of a row. Indexes are not: a restored snapshot may reuse them. */
 export interface RowDigest {
@@ -39,5 +38,5 @@ export function differences(local: readonly RowDigest[], remote: readonly RowDig
 }
 
 function textOf({ hash, added = "" }: RowDigest): string {
-  return (hash === null ? "" : toBase64(hash)) + added;
+  return (hash === null ? "" : hash.toBase64()) + added;
 }

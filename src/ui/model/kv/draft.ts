@@ -5,7 +5,7 @@
  *     mine     the content in the editor
  *     now      the content on the agent
  */
-import { fromBase64, toBase64 } from "../../../lib/bytes/base64.ts";
+import { fromBase64 } from "../../../lib/bytes/base64.ts";
 import { DecodeError } from "../../../lib/errors.ts";
 import { foldBase64, parseHex, renderHex, sameBytes } from "../bytes.ts";
 import { bytesOfText } from "./text-bytes.ts";
@@ -83,7 +83,7 @@ export function rewrite(writing: EditorContent, form: InputFormat): EditorConten
   const value = encodeEditorContent(writing);
   if (value === undefined || form === writing.form) return value && writing;
   if (form === "hex") return { ...writing, form, text: renderHex(value) };
-  if (form === "base64") return { ...writing, form, text: foldBase64(toBase64(value)) };
+  if (form === "base64") return { ...writing, form, text: foldBase64(value.toBase64()) };
   const begun = toEditorContent(value);
   return begun.form === "text" ? begun : undefined;
 }

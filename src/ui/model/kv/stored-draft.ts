@@ -1,5 +1,5 @@
 /** Persists drafts in browser storage. They survive a reload, but not closing the tab. */
-import { fromBase64, toBase64 } from "../../../lib/bytes/base64.ts";
+import { fromBase64 } from "../../../lib/bytes/base64.ts";
 import type { Content, EditorContent } from "./draft.ts";
 
 /** Unsaved edit of a key. */
@@ -46,7 +46,7 @@ export function openDrafts(storage: DraftStorage, scope: string): Drafts {
 
     put: (key, { base, ...draft }) => {
       const stored: StoredBase | undefined = base && {
-        value: toBase64(base.value),
+        value: base.value.toBase64(),
         flags: String(base.flags),
       };
       try {

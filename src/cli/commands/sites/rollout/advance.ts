@@ -13,7 +13,6 @@ import { runOf, type RolloutRecord } from "../../../../client/sites/rollout/reco
 import type { GateQuestion } from "../../../../client/sites/rollout/run.ts";
 import type { CommandResult } from "../../../../client/sites/rollout/soak.ts";
 import { stateOfRecord } from "../../../../client/sites/rollout/survey.ts";
-import { toHex } from "../../../../lib/bytes/hex-text.ts";
 import { escapeInline } from "../../../../lib/text/characters.ts";
 import { CommandFailure } from "../../../command.ts";
 import { longWork } from "../../../output/long-work.ts";
@@ -146,7 +145,7 @@ function claimOf(
 
   return {
     ID,
-    Run: earlier === undefined ? toHex(host.randomBytes(8)) : runOf(earlier),
+    Run: earlier === undefined ? host.randomBytes(8).toHex() : runOf(earlier),
     Stage: "claimed",
     By: earlier?.By ?? host.operatorName(),
     Directory: earlier?.Directory ?? (args[0] ?? "").slice(-directoryLengthMax),

@@ -1,7 +1,6 @@
 /** Read-only view of a value. */
 import type { ComponentChildren, JSX } from "preact";
 import { useMemo, useState } from "preact/hooks";
-import { toBase64 } from "../../../../lib/bytes/base64.ts";
 import { foldBase64, renderHexTable } from "../../../model/bytes.ts";
 import { formatJson } from "../../../model/kv/format-json.ts";
 import { formOf, syntaxOf } from "../../../model/kv/value.ts";
@@ -17,7 +16,7 @@ type View = "text" | "formatted" | "hex" | "base64";
 function viewsOf(value: Uint8Array, key: string): Readonly<Partial<Record<View, () => string>>> {
   const form = formOf(value);
   if (form.kind === "bytes") {
-    return { hex: () => renderHexTable(value), base64: () => foldBase64(toBase64(value)) };
+    return { hex: () => renderHexTable(value), base64: () => foldBase64(value.toBase64()) };
   }
   const { text: stored } = form;
   const formatted = syntaxOf(stored, key) === "json" ? formatJson(stored) : undefined;
