@@ -5,7 +5,6 @@
  * another. Source: Consul's acl/policy_merger.go.
  */
 import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
-import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import type { Resource } from "../../wire/acl/permission.ts";
 import type { Level, PolicyRules, Rule } from "./rule-set.ts";
 import { completeWork, forEachSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
@@ -61,7 +60,7 @@ class Merger {
   readonly #byResource = new Map<Resource, Map<string, MergedRule>>();
 
   add(resource: Resource, rule: MergedRule): void {
-    const rules = getOrCreate(this.#byResource, resource, () => new Map<string, MergedRule>());
+    const rules = this.#byResource.getOrInsertComputed(resource, () => new Map<string, MergedRule>());
     const known = rules.get(identity(rule));
     if (known === undefined || precedence[rule.level] > precedence[known.level]) {
       rules.set(identity(rule), rule);

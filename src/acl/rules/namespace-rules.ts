@@ -6,7 +6,6 @@
  * covers leaves a flat set, which merges and evaluates like policies without blocks.
  */
 import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
-import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { namespacedResources } from "../../wire/acl/permission.ts";
 import { mergeRules } from "./merge.ts";
 import type { Level, NamespaceBlock, PolicyRules, Rule } from "./rule-set.ts";
@@ -71,7 +70,7 @@ function groupIn(policies: readonly PolicyRules[], namespace: string): readonly 
   const everywhere: PolicyRules[] = [];
   for (const policy of policies) {
     const add = (rank: number, rules: readonly Rule[]): unknown =>
-      getOrCreate(layers, rank, () => []).push(withRules(policy, rules));
+      layers.getOrInsertComputed(rank, () => []).push(withRules(policy, rules));
     const { rules } = policy.rules;
     const isOwn = (policy.namespace ?? "") === namespace;
 

@@ -9,7 +9,6 @@
  * A lookup allocates nothing and takes O(log rules + depth).
  */
 import { firstIndexWhere } from "../../lib/collections/binary-search.ts";
-import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import type { MergedRule } from "./merge.ts";
 import type { Level } from "./rule-set.ts";
 
@@ -122,7 +121,7 @@ function prefixRule(start: Entry | undefined, name: string): MergedRule | undefi
 function entriesOf(rules: readonly MergedRule[]): readonly Entry[] {
   const byName = new Map<string, MergedRule[]>();
   for (const rule of rules) {
-    getOrCreate(byName, rule.name, () => []).push(rule);
+    byName.getOrInsertComputed(rule.name, () => []).push(rule);
   }
   const entries: Entry[] = [];
   for (const name of [...byName.keys()].sort()) {

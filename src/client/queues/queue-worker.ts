@@ -1,5 +1,4 @@
 /** Runs the worker of `queue run` and of `queue.work`: performs the effects of `worker-machine.ts`. */
-import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { pause } from "../../lib/async/pause.ts";
 import { renderGoDurationMs } from "../../lib/go/duration.ts";
 import { limitTransport } from "../http/limited-transport.ts";
@@ -301,7 +300,7 @@ class Worker {
   }
 
   #slot(at: number): WorkerSlot {
-    return getOrCreate(this.#slots, at, () => new WorkerSlot(this.#slotOptions));
+    return this.#slots.getOrInsertComputed(at, () => new WorkerSlot(this.#slotOptions));
   }
 }
 

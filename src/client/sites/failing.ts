@@ -1,6 +1,5 @@
 /** Sums up a site's failing checks by service and by node. */
 import { isMaintenanceCheck } from "../../domain/well-known-names.ts";
-import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 
 interface FailingCheck {
   readonly Node: string;
@@ -49,12 +48,14 @@ export function sumUpChecks(checks: readonly FailingCheck[]): FailingChecks {
         : "warning";
     const [kind, name] = ServiceID === "" ? (["node", Node] as const) : (["service", ServiceName] as const);
     counts[status] += 1;
-    getOrCreate(groups, `${status} ${kind} ${name}`, () => ({
-      kind,
-      name,
-      status,
-      ids: new Set<string>(),
-    })).ids.add(id);
+    groups
+      .getOrInsertComputed(`${status} ${kind} ${name}`, () => ({
+        kind,
+        name,
+        status,
+        ids: new Set<string>(),
+      }))
+      .ids.add(id);
   }
 
   const rankOf = ({ status, kind }: Affected): number =>

@@ -2,7 +2,6 @@
 import { ConnectionPool } from "../../client/http/direct/connection-pool.ts";
 import { orAborted } from "../../lib/async/or-aborted.ts";
 import { Semaphore } from "../../lib/async/semaphore.ts";
-import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import type { ConsulOptions } from "../options.ts";
 import { backgroundClock, hostProcess } from "../runtime.ts";
 import type { AgentAddress } from "./addresses.ts";
@@ -39,7 +38,9 @@ export function budgetOf({ text, endpoint }: AgentAddress, options: ConsulOption
     throw new TypeError(`maxConnections must be an integer of at least ${connectionsMin}`);
   }
   const create = (): ConnectionBudget => new ConnectionBudget(maxConnections);
-  return options.fetch === undefined ? getOrCreate(budgets, `${maxConnections} ${text}`, create) : create();
+  return options.fetch === undefined
+    ? budgets.getOrInsertComputed(`${maxConnections} ${text}`, create)
+    : create();
 }
 
 export class ConnectionBudget {

@@ -1,5 +1,4 @@
 /** Passes the caller's abort to a request and its response body, and leaves nothing on a long-lived signal. */
-import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { callerSignal, hostProcess } from "../runtime.ts";
 
 interface SignalLink {
@@ -20,7 +19,7 @@ export class SignalLinks {
       caller.addEventListener("abort", retainSignal, { once: true });
       return { signal: AbortSignal.any([caller, own.signal]), release: () => {} };
     }
-    const followers = getOrCreate(this.#followers, caller, () => new Set());
+    const followers = this.#followers.getOrInsertComputed(caller, () => new Set());
     if (followers.size === 0) callerSignal({ signal: caller }).addEventListener("abort", this.#forward);
     followers.add(own);
     const unlink = (): void => {

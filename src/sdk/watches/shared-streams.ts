@@ -11,7 +11,6 @@ import { follow } from "../../client/watch/follow.ts";
 import { streamOverlapMax, streamTopicsMax } from "../../domain/watches/stream-limits.ts";
 import { pauseOrChange } from "../../lib/async/pause.ts";
 import type { BaseClock } from "../../lib/clock.ts";
-import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 
 export interface StreamTopic {
   readonly name: string;
@@ -85,7 +84,7 @@ export class SharedStreams {
     const stream = this.#streamFor(topic, queryLength);
     if (stream === undefined) return undefined;
 
-    const state = getOrCreate(stream.topics, topic.name, () => {
+    const state = stream.topics.getOrInsertComputed(topic.name, () => {
       stream.hasNewTopics = true;
       this.#scheduleUpdate(stream);
       const wakes = new Set<() => void>();

@@ -1,7 +1,6 @@
 /** Joins, orders and filters the sites of an overview. */
 import type { Affected } from "../../client/sites/failing.ts";
 import type { DriftGroup, Overview, SiteOverview, SiteState } from "../../client/sites/overview.ts";
-import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { matchesSearch, parseSearch, type SearchFields } from "../model/search-words.ts";
 
 /** Worst first. */
@@ -78,7 +77,7 @@ export function narrowRows(rows: readonly SiteRow[], query: URLSearchParams): re
 export function labelValues(rows: readonly SiteRow[]): readonly (readonly [string, readonly string[]])[] {
   const values = new Map<string, Set<string>>();
   for (const [name, value] of rows.flatMap(({ labels }) => Object.entries(labels))) {
-    getOrCreate(values, name, () => new Set()).add(value);
+    values.getOrInsertComputed(name, () => new Set()).add(value);
   }
   return [...values.keys()].sort().map((name) => [name, [...(values.get(name) ?? [])].sort()]);
 }

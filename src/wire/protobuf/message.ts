@@ -8,7 +8,6 @@
  * and "ProtoJSON Format".
  */
 import { must } from "../../lib/assert.ts";
-import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { DecodeError } from "../../lib/errors.ts";
 import { emptyRecord, isJsonArray, jsonMismatch, type JsonValue } from "../schema/codec.ts";
 import { decodeProto, protoText, type FieldBudget, type ProtoField } from "./decode.ts";
@@ -79,7 +78,7 @@ export function protoMessage<const F extends ProtoFields>(
   const decode = (bytes: Uint8Array, budget: FieldBudget = { left: Infinity }): ValueOf<F> => {
     const byNumber = new Map<number, ProtoField[]>();
     for (const field of decodeProto(bytes, budget)) {
-      getOrCreate(byNumber, field.fieldNumber, () => []).push(field);
+      byNumber.getOrInsertComputed(field.fieldNumber, () => []).push(field);
     }
     return build(({ fieldNumber, type }) => {
       const found = byNumber.get(fieldNumber);

@@ -3,7 +3,6 @@ import * as codes from "../../../domain/errors/codes.ts";
 import { hasCode } from "../../../domain/errors/match.ts";
 import { recordsRoot } from "../../../domain/rollouts.ts";
 import { DecodeError } from "../../../lib/errors.ts";
-import { getOrCreate } from "../../../lib/collections/get-or-create.ts";
 import { defaultTxnOpsMax } from "../../../domain/kv-limits.ts";
 import type { HttpClient, ReadOptions } from "../../http/http-client.ts";
 import { toList, toRecord } from "../../json/shape.ts";
@@ -166,7 +165,7 @@ export function mergeRollouts(bySite: ReadonlyMap<string, readonly SiteRollout[]
   for (const [site, rollouts] of bySite) {
     for (const one of rollouts) {
       const name = JSON.stringify([one.Prefix, one.Run]);
-      const run = getOrCreate(runs, name, () => ({
+      const run = runs.getOrInsertComputed(name, () => ({
         shown: one,
         stage: one.Stage,
         changed: new Set<string>(),

@@ -1,5 +1,4 @@
 /** The roll-outs that `sites status` and the page of `sites ui` show. */
-import { getOrCreate } from "../../../lib/collections/get-or-create.ts";
 import { shellWord } from "../../../lib/text/shell-word.ts";
 import type { Fact } from "../status.ts";
 import { mergeRollouts, type ListedRollout, type RolloutReading, type SiteRollout } from "./list.ts";
@@ -31,9 +30,9 @@ export function summarizeRollouts(
   const unknown = new Map<string, string[]>();
   for (const [site, fact] of bySite) {
     if (fact.kind === "known") known.set(site, fact.value.rollouts);
-    if (fact.kind === "unknown") getOrCreate(unknown, fact.reason, () => []).push(site);
+    if (fact.kind === "unknown") unknown.getOrInsertComputed(fact.reason, () => []).push(site);
     else if (fact.kind === "known" && fact.value.isFiltered) {
-      getOrCreate(unknown, "ACLs may hide roll-outs from the token", () => []).push(site);
+      unknown.getOrInsertComputed("ACLs may hide roll-outs from the token", () => []).push(site);
     }
   }
   const all = mergeRollouts(known);
