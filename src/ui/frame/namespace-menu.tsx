@@ -7,7 +7,7 @@ import { useLive } from "../parts/hooks/use-live.ts";
 import { Icon } from "../parts/icon.tsx";
 import { usePageStyle } from "../parts/page-style.ts";
 import { useText, useUi } from "../parts/ui.ts";
-import style from "../style/namespaces.css" with { type: "text" };
+import style from "../style/namespace-menu.css" with { type: "text" };
 import { messages } from "../text/language.ts";
 import { itemOf, items } from "./navigation-items.ts";
 
