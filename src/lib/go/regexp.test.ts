@@ -188,6 +188,32 @@ describe("costs", () => {
 });
 
 // The state machine compiles a query template's pattern, so all releases must refuse the same ones.
-test.each(["[[:]", "[^[:]+"])("%s is refused, as in every release of this data format", (source) => {
-  expect(GoRegexp.compile(source)).toHaveProperty("problem");
+test.each([
+  ["[[:]", "[:]"],
+  ["[^[:]+", "[:]"],
+  ["[][:]", "[:]"],
+  ["[:[:]", "[:]"],
+  ["[a-z[:digit:][:]", "[:]"],
+  ["[[:][[:alpha:]]", "[:]"],
+  ["[[:](", "[:]"],
+  ["[[:][[::]]", "[:]"],
+  ["[[::]][[:]", "[::]"],
+  ["[[:a[:]", "[:a[:]"],
+])("%s is refused, as in every release of this data format", (source, name) => {
+  expect(GoRegexp.compile(source)).toEqual({
+    problem: `error parsing regexp: invalid character class range: \`${name}\``,
+  });
+});
+
+test.each([
+  ["a[:]b", "a:b"],
+  ["[a][:]", "a:"],
+  ["[\\[:]", "["],
+  ["[+-[:]", "A"],
+  ["\\[[:]", "[:"],
+  ["\\Q[[:]\\E", "[[:]"],
+  ["[[:a]", "["],
+])("%s is accepted, as in every release of this data format", (source, text) => {
+  const regexp = GoRegexp.compile(source);
+  expect(regexp instanceof GoRegexp && regexp.match(text)).toEqual([text]);
 });

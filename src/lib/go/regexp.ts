@@ -32,12 +32,9 @@ export class GoRegexp {
   /** Compiles a pattern, or returns Go's error message. */
   static compile(source: string): GoRegexp | { readonly problem: string } {
     if (partsOf(source) > partsMax) return tooLarge(source);
-    try {
-      return new GoRegexp(RE2JS.compile(source));
-    } catch (error) {
-      if (error instanceof RE2JSException) return { problem: error.message };
-      throw error;
-    }
+    const compiled = tryCompile(source);
+    if (hasEmptyClassName(source, compiled)) return { problem: invalidClassName("[:]") };
+    return typeof compiled === "string" ? { problem: compiled } : new GoRegexp(compiled);
   }
 
   /** As `compile`, for the pattern of a request: also refuses a short one that is slow to compile. */
@@ -76,6 +73,30 @@ export class GoRegexp {
     if (!matcher.find()) return undefined;
     return Array.from({ length: matcher.groupCount() + 1 }, (_, group) => matcher.group(group) ?? "");
   }
+}
+
+/** Returns the compiled pattern, or the error message. */
+function tryCompile(source: string): RE2JS | string {
+  try {
+    return RE2JS.compile(source);
+  } catch (error) {
+    if (error instanceof RE2JSException) return error.message;
+    throw error;
+  }
+}
+
+function invalidClassName(name: string): string {
+  return `error parsing regexp: invalid character class range: \`${name}\``;
+}
+
+/**
+ * Reports whether `[:]` stands where a class name can start, as in `[[:]`. Go and RE2JS accept that, but apply has
+ * always refused it, and all releases must agree. `[::]` is invalid in exactly those places, so the parser finds them.
+ */
+function hasEmptyClassName(source: string, compiled: RE2JS | string): boolean {
+  const problem = invalidClassName("[::]");
+  if (!source.includes("[:]") || compiled === problem) return false;
+  return tryCompile(source.replaceAll("[:]", "[::]")) === problem;
 }
 
 function tooLarge(source: string): { readonly problem: string } {
