@@ -12,10 +12,16 @@ const defaultCount = 100;
 const runCount = Number(process.env["FUZZ_RUNS"]);
 if (!Number.isSafeInteger(runCount) || runCount < 1) throw new Error("FUZZ_RUNS is a positive whole number");
 
-/** Captures the original first: mocking also changes the bindings of `original`. */
-const { assert } = original;
+/** Marks the parameters of `sample`, which calls `assert` but must keep its count. */
+const isSample = Symbol("isSample");
+
+/** Captures the originals first: mocking also changes the bindings of `original`. */
+const { assert, sample } = original;
 const longerAssert: typeof assert = (property, given) => {
+  if (given !== undefined && isSample in given) return assert(property, given);
   const numRuns = Math.ceil(((given?.numRuns ?? defaultCount) * runCount) / defaultCount);
   return assert(property, { ...given, numRuns, seed: Date.now() });
 };
-void mock.module("fast-check", () => ({ ...original, assert: longerAssert }));
+const markedSample = (source: original.Arbitrary<unknown>, given?: object): Promise<unknown[]> =>
+  sample(source, { ...given, [isSample]: true } as object);
+void mock.module("fast-check", () => ({ ...original, assert: longerAssert, sample: markedSample }));

@@ -16,6 +16,10 @@ test("a property's run count is scaled by the requested factor", async () => {
   expect(counts).toEqual([100 * times, 15 * times]);
 });
 
+test("a sample keeps its size", async () => {
+  expect(await fc.sample(nat(), { numRuns: 3 })).toHaveLength(3);
+});
+
 test.each<[string, (value: number) => boolean | void | Promise<boolean>]>([
   ["returns false", (value) => value < 10],
   ["fails an expectation", (value) => expect(value).toBeLessThan(10)],
