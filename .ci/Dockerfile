@@ -1,6 +1,6 @@
-# The system that .ci/run expects: Debian 12 with Node, Go and micromamba. The script installs the rest.
-FROM node:26-bookworm
-COPY --from=golang:1.27-bookworm /usr/local/go /usr/local/go
+# The system that .ci/run expects: Debian 13 with Node, Go and micromamba. The script installs the rest.
+FROM node:26-trixie
+COPY --from=golang:1.27-trixie /usr/local/go /usr/local/go
 COPY --from=mambaorg/micromamba:2 /bin/micromamba /usr/local/bin/micromamba
 ENV PATH=/usr/local/go/bin:$PATH LANG=C.UTF-8
 

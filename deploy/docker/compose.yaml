@@ -67,7 +67,7 @@ services:
       - -retry-join=server-3
 
   web:
-    image: nginx:1.29-alpine
+    image: nginx:1.31-alpine
     restart: unless-stopped
     networks: [cluster]
 

@@ -18,6 +18,10 @@ import consul
 
 c = consul.Consul(host="127.0.0.1", port=int(sys.argv[1]))
 out = {}
+
+def succeeds(response):
+    assert response.code == 200, response.body
+
 c.kv.put("py/a", "one", flags=7)
 index, pair = c.kv.get("py/a")
 out["pair"] = [pair["Key"], pair["Value"].decode(), pair["Flags"]]
@@ -28,8 +32,8 @@ out["changed"] = c.kv.get("py/a", index=index, wait="1s")[1]["Value"].decode()
 c.agent.service.register("web", service_id="web1", address="10.1.1.1", port=80, tags=["v1"],
                          check=consul.Check.ttl("10m"))
 out["critical"] = len(c.health.service("web", passing=True)[1])
-# This client still reports with GET, which has been refused since 1.0.
-c.http.put(consul.base.CB.bool(), "/v1/agent/check/pass/service:web1", params={"note": "fine"})
+# The client of Debian 12 still reports with GET, which has been refused since 1.0.
+c.http.put(succeeds, "/v1/agent/check/pass/service:web1", params={"note": "fine"})
 found = []
 while not found:
     # The agent tells the catalog of it in its own time.
@@ -52,7 +56,7 @@ out["released"] = c.kv.get("py/lock")[1]
 
 out["event"] = c.event.fire("deploy", "now")["Name"]
 out["leader"] = ":" in c.status.leader()
-c.http.put(consul.base.CB.bool(), "/v1/agent/service/deregister/web1")
+c.http.put(succeeds, "/v1/agent/service/deregister/web1")
 while c.catalog.service("web")[1]:
     pass
 out["gone"] = sorted(c.catalog.services()[1])
