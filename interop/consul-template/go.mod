@@ -2,6 +2,7 @@ module proconsul.test/consul-template
 
 go 1.27
 
+// Builds with the versions that its release requires, as its users run it.
 tool github.com/hashicorp/consul-template
 
 require (

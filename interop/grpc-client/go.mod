@@ -1,6 +1,6 @@
 module proconsul.test/grpc-client
 
-go 1.19
+go 1.27
 
 // The version in consul-dataplane 1.2.
 require google.golang.org/grpc v1.55.0

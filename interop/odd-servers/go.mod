@@ -1,4 +1,6 @@
 module proconsul.test/odd-servers
 
-// Selects the GODEBUG defaults of Consul 1.16, such as handshakes signed with SHA-1.
-go 1.20
+go 1.27
+
+// Selects the oldest defaults that Go offers, which are those of Consul 1.16, such as handshakes signed with SHA-1.
+godebug default=go1.20

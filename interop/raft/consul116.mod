@@ -1,7 +1,8 @@
 module proconsul.example/interop/raft
 
-go 1.20
+go 1.27
 
+// The versions in Consul 1.16.
 require (
 	github.com/hashicorp/go-hclog v1.5.0
 	github.com/hashicorp/raft v1.5.0
