@@ -228,3 +228,18 @@ test("a restore is never repeated, since it may take effect without its no-op", 
   await script.heal("r");
   expect(await restoring).toBe("leadership-lost");
 });
+
+test("a leader counts as deposed unless it has handed over or removed itself", async () => {
+  await using cluster = new TestCluster(4);
+  const first = await cluster.start();
+  await cluster.settled(first.transferLeadership());
+  const second = await cluster.leader();
+  await cluster.settled(second.removeServer(cluster.member(second).id));
+  await until(cluster.clock, () => second.status().role !== "leader");
+  expect([first, second].map((one) => one.status().deposedAtMs)).toEqual([undefined, undefined]);
+
+  const third = await cluster.leader();
+  for (const { node } of cluster.others(third)) await node?.close();
+  await until(cluster.clock, () => third.status().role !== "leader");
+  expect(third.status().deposedAtMs).toBeGreaterThan(0);
+});
