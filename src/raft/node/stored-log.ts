@@ -131,7 +131,6 @@ export async function storedEntriesFrom(stores: Stores, from: number): Promise<I
 
   const hasTrailingLog = store.firstIndex <= index + 1 && store.termAt(snapshot.index) === snapshot.term;
   if (index < snapshot.index && !hasTrailingLog) return undefined;
-  if (index >= snapshot.index && !continuesSnapshot(store, stored)) return [];
   return entriesAfter(store, { index, term: store.termAt(index) ?? snapshot.term });
 }
 
