@@ -207,7 +207,9 @@ describeInBrowser("keys", () => {
       "TTL",
       "binary",
     ]);
-    expect(reads.filter((read) => /recurse|table\/huge|table\/sub/u.test(read))).toEqual([]);
+    // A row's last change may have loaded by now. That list of versions has no values.
+    const valueReads = reads.filter((read) => !read.includes("&versions="));
+    expect(valueReads.filter((read) => /recurse|table\/huge|table\/sub/u.test(read))).toEqual([]);
     await realClick(button(page, "Review and save"));
     await page.getByRole("dialog").getByText("Save 2 values?").waitFor();
     expect(await page.locator("del, ins").allTextContents()).toEqual(["info", "debug", "b", "c"]);
