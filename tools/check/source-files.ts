@@ -1,13 +1,21 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 
-const foldersSkipped: ReadonlySet<string> = new Set(["node_modules", "dist", ".git", "testdata", "fixtures"]);
+const foldersSkipped: ReadonlySet<string> = new Set([
+  "node_modules",
+  ".venv",
+  "dist",
+  "target",
+  ".git",
+  "testdata",
+  "fixtures",
+]);
 
 /**
  * Returns every file under `folder`, as sorted `/`-separated paths relative to `root`.
  *
- * Skips `dist`, `node_modules`, `testdata` and `fixtures`. A missing directory gives an empty list, so callers must
- * check the count.
+ * Skips build output, installed dependencies, `testdata` and `fixtures`. A missing directory gives an empty list, so
+ * callers must check the count.
  */
 export function filesBelow(root: string, folder: string): readonly string[] {
   const found: string[] = [];
