@@ -57,6 +57,7 @@ test.each<[string, (list: Row[]) => Row[], string]>([
   ["extended", (list) => [{ n: 0 }, ...list], `{"n":0},${a},${b}`],
   ["rotated", (list) => [...list.slice(1), { id: 2e18 }], `${b},{"id":2000000000000000000}`],
   ["cloned and reversed", (list) => structuredClone(list).toReversed(), `${b},${a}`],
+  ["spread and moved", (list) => [...list.slice(1), { ...list[0], n: 9 }], `${b},{"id":${first},"n":9}`],
   [
     "changed in place",
     (list) => list.map((row) => Object.assign(row, { n: 3 })).slice(1),
@@ -67,8 +68,15 @@ test.each<[string, (list: Row[]) => Row[], string]>([
 });
 
 test.each<[string, string, (list: Row[]) => Row[]]>([
-  ["several elements change", `${a},${b}`, (list) => list.map((row) => ({ ...row, n: 9 }))],
-  ["a copy replaces one element", `${a},${b}`, (list) => list.with(1, { ...list[1], n: 3 })],
+  ["several elements are rebuilt", `${a},${b}`, (list) => list.map(({ id = 0 }) => ({ id, n: 9 }))],
+  [
+    "two spreads replace one element",
+    '{"n":1,"extra":1}',
+    ([row]) => [
+      { ...row, n: 2 },
+      { ...row, n: 3 },
+    ],
+  ],
   ["the last element is replaced", '{"n":1},{"n":2,"extra":1}', (list) => list.with(1, { n: 3 })],
   ["an equal element is new", '{"n":1,"extra":1},{"n":2}', (list) => [...list.slice(1), { n: 1 }]],
   [
@@ -77,7 +85,6 @@ test.each<[string, string, (list: Row[]) => Row[]]>([
     (list) => structuredClone(list).slice(1),
   ],
   ["a clone gains an equal element", '{"extra":1}', (list) => [{}, ...structuredClone(list)]],
-  ["a changed element moves", `${a},${b}`, (list) => [...list.slice(1), { ...list[0], n: 9 }]],
   [
     "elements with such a number in a list change",
     `{"list":[${first}]},{"n":1}`,
@@ -134,6 +141,12 @@ test.each<[string, (members: Members) => unknown, string]>([
     (value) => ({ owner: Object.assign(value["owner"] ?? {}, { n: 2 }) }),
     '{"owner":{"n":2,"extra":"a"}}',
   ],
+  ["spread", (value) => ({ ...value, owner: { ...value["owner"], n: 2 } }), '{"owner":{"n":2,"extra":"a"}}'],
+  [
+    "the pattern for a new one",
+    (value) => ({ ...value, guest: { ...value["owner"], n: 2 } }),
+    '{"owner":{"n":1,"extra":"a"},"guest":{"n":2}}',
+  ],
   ["cloned", (value) => structuredClone(value), owner],
   ["removed", () => ({}), "{}"],
 ])("the dropped fields follow an object that is %s", (_, change, expected) => {
@@ -145,7 +158,18 @@ test.each<[string, string, unknown]>([
   ["copied to another name", owner, { former: { n: 1 } }],
   ["part of a replaced one", '{"owner":{"n":1,"login":{"extra":"a"}}}', { owner: { n: 2, login: {} } }],
 ])("an update is refused if an object with dropped fields is %s", (_, stored, wanted) => {
-  expect(() => updated(stored, () => wanted, stripping)).toThrow("change their object in place");
+  expect(() => updated(stored, () => wanted, stripping)).toThrow("keep, spread or change their object");
+});
+
+test("the end of an update leaves no mark on its objects or their copies", () => {
+  const edit = editValue(jsonCodec(stripping), { Key: "k", Value: new TextEncoder().encode(owner) });
+  const { owner: original } = edit.value as Members;
+  const copy = { ...original, n: 2 };
+  expect(Reflect.ownKeys(copy)).toHaveLength(2);
+
+  edit.encode({ owner: copy });
+  edit.end?.();
+  expect([original!, copy].map((one) => Reflect.ownKeys(one))).toEqual([["n"], ["n"]]);
 });
 
 test("a changed copy of a nested object keeps its digits", () => {
@@ -175,10 +199,13 @@ test.each<[string, (list: Row[]) => Row[], string]>([
   ],
   ["filters", (list) => list.filter(({ id }) => id === 2), '{"id":2,"n":2,"extra":"b"}'],
   [
-    "converts",
-    (list) => list.map((row) => ({ ...row, n: 0 })),
-    '{"id":1,"n":0,"extra":"a"},{"id":2,"n":0,"extra":"b"}',
+    "gives defaults to",
+    (list) => list.map((row) => ({ ...row, m: 0 })),
+    '{"id":1,"n":1,"extra":"a","m":0},{"id":2,"n":2,"extra":"b","m":0}',
   ],
+  ["adds to", (list) => [...list, { id: 3 }], `${rows.slice('{"list":['.length, -2)},{"id":3}`],
+  // The stored list stays, since no element is certain.
+  ["converts", (list) => list.map((row) => ({ ...row, n: 0 })), rows.slice('{"list":['.length, -2)],
 ])("elements keep their own fields if the parser %s them", (_, convert, expected) => {
   expect(updated(rows, setN, listParser(convert))).toBe(`{"list":[${expected}],"n":2}`);
 });
@@ -192,6 +219,71 @@ test("a list whose elements the parser converts entirely stays as it is, or the 
       negated,
     ),
   ).toThrow("that it also converts");
+});
+
+const withDefault = listParser((list) => list.map((row) => ({ ...row, n: row.n ?? 5 })));
+
+test("a default that another element stores gives it nothing of that one", () => {
+  expect(updated('{"list":[{"id":1,"extra":"a"},{"id":1,"n":5,"extra":"b"}]}', setN, withDefault)).toBe(
+    '{"list":[{"id":1,"extra":"a","n":5},{"id":1,"n":5,"extra":"b"}],"n":2}',
+  );
+});
+
+test("elements that differ only in nested lists keep their fields, unless the parser sorts them", () => {
+  const stored = '{"list":[{"list":[2],"extra":"a"},{"list":[1],"extra":"b"}]}';
+  const change = withList((list) => list.slice(1));
+  expect(updated(stored, change, stripping)).toBe('{"list":[{"list":[1],"extra":"b"}]}');
+  expect(() =>
+    updated(
+      stored,
+      change,
+      listParser((list) => list.toReversed()),
+    ),
+  ).toThrow("also converts");
+});
+
+test("elements with defaults change in place", () => {
+  const change = withList((list) => [...list.map((row) => Object.assign(row, { n: 7 })), { id: 3 }]);
+  expect(
+    updated(`{"list":[{"id":${first},"extra":[]},{"id":2,"n":5,"extra":"b"}]}`, change, withDefault),
+  ).toBe(`{"list":[{"id":${first},"extra":[],"n":7},{"id":2,"n":7,"extra":"b"},{"id":3}]}`);
+});
+
+test("an element that the parser puts in the place of another gets nothing of it", () => {
+  const replacing = listParser(() => [{ id: 9, n: 1 }]);
+  const change = withList((list) => list.map((row) => Object.assign(row, { n: 3 })));
+  expect(() => updated('{"list":[{"id":1,"n":1,"extra":"a"}]}', change, replacing)).toThrow("also converts");
+});
+
+test("a field that the parser drops from only some elements stays", () => {
+  const partly = (value: unknown): unknown => ({
+    list: (value as Document).list.map(({ id, n }) => (id === 1 ? { id } : { id, n })),
+  });
+  const stored = '{"list":[{"id":1,"n":8},{"id":2,"n":9}]';
+  expect(updated(`${stored}}`, setN, partly)).toBe(`${stored},"n":2}`);
+});
+
+test("elements that the parser converts or filters, and that hide nothing, change freely", () => {
+  const change = withList((list) => list.map((row) => ({ ...row, n: 0 })));
+  const filtering = (value: unknown): unknown => negated({ list: (value as Document).list.slice(1) });
+  expect(updated('{"list":[{"id":1,"n":1},{"id":2,"n":2}]}', change, filtering)).toBe(
+    '{"list":[{"id":-2,"n":0}]}',
+  );
+});
+
+test("the other dropped fields stay beside one that the parser renames", () => {
+  const renaming = (value: unknown): unknown => ({ n: (value as { old?: number }).old ?? (value as Row).n });
+  expect(updated('{"old":1,"extra":"a"}', setN, renaming)).toBe('{"extra":"a","n":2}');
+
+  const fields = Array.from({ length: 40 }, (_, at) => `"extra${at}":0`).join();
+  expect(() => updated(`{"old":1,${fields}}`, setN, renaming)).toThrow("read the update differently");
+});
+
+test("a parser whose results vary loses no dropped field", () => {
+  let count = 0;
+  const counting = (value: unknown): unknown => ({ ...(stripping(value) as Row), id: (count += 1) });
+  expect(() => updated('{"n":1,"extra":"a"}', setN, counting)).toThrow("read the update differently");
+  expect(updated('{"n":1.0,"id":0}', setN, counting)).toMatch(/^\{"n":2,"id":\d+\}$/u);
 });
 
 test("a field that the parser deletes does not return", () => {

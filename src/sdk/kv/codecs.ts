@@ -1,8 +1,10 @@
 import type { KvCodec, Parser } from "./types.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { isSameValue } from "../../lib/collections/same-value.ts";
-import { linkToStored, toTree } from "./json-tree.ts";
-import { keepUnseen } from "./json-update.ts";
+import { linkToStored } from "./json-links.ts";
+import { Origins } from "./json-origins.ts";
+import { newIntern, toTree } from "./json-tree.ts";
+import { droppedNames, keepUnseen } from "./json-update.ts";
 import { ConsulError } from "../errors.ts";
 
 interface Stored {
@@ -40,6 +42,8 @@ export const bytesCodec: KvCodec<Uint8Array> = {
 interface Edit<T> {
   readonly value: T;
   readonly encode: (changed: T) => Uint8Array;
+  /** Must precede the value's return to the caller. */
+  readonly end?: (() => void) | undefined;
 }
 
 /** A codec whose values may lack parts of the stored bytes. */
@@ -60,21 +64,29 @@ export function jsonCodec<T>(parser: Parser<T> = (value) => value as T): LossyCo
         return { value: plain, encode: (changed) => rewrite(bytes, jsonOf(changed)) };
       }
 
-      const parsed = parseJson(text);
+      const [parsed, intern] = [parseJson(text), newIntern()];
       // Each tree is built before the next step can change its objects.
-      const stored = toTree(parsed, text);
+      const stored = toTree(parsed, text, intern);
       const value = parse(parsed);
-      const seen = toTree(value, jsonOf(value));
-      linkToStored(seen, stored);
+      const seen = toTree(value, jsonOf(value), intern);
+      linkToStored(seen, stored, intern);
+      const marks = new Origins(seen);
 
       const encode = (changed: T): Uint8Array => {
-        const wanted = toTree(changed, jsonOf(changed));
-        const merged = keepUnseen({ stored, seen, wanted }, "all");
-        // A field that the parser reads under another name would undo the change.
-        const isFaithful = merged === wanted.source || isSameValue(reread(merged), reread(wanted.source));
-        return rewrite(bytes, isFaithful ? merged : keepUnseen({ stored, seen, wanted }, "digits"));
+        const wanted = toTree(changed, jsonOf(changed), intern);
+        const origins = marks.find(wanted);
+        const merge: Merge = (keeps) => keepUnseen({ stored, seen, wanted, origins }, keeps);
+        const merged = merge(() => true);
+        if (merged === wanted.source) return rewrite(bytes, merged);
+
+        const expected = reread(wanted.source);
+        const isFaithful = (json: string): boolean => isSameValue(reread(json), expected);
+        return rewrite(
+          bytes,
+          isFaithful(merged) ? merged : withoutRenamed(droppedNames(seen), merge, isFaithful),
+        );
       };
-      return { value, encode };
+      return { value, encode, end: () => marks.unmark() };
     },
     encode: (value) => {
       const text = JSON.stringify(value) as string | undefined;
@@ -83,6 +95,26 @@ export function jsonCodec<T>(parser: Parser<T> = (value) => value as T): LossyCo
     },
     decode: (bytes) => parse(parseJson(decoder.decode(bytes))),
   };
+}
+
+type Merge = (keeps: (name: string) => boolean) => string;
+
+/** Each name costs a run of the parser. */
+const probedNamesMax = 32;
+
+/** Leaves out the dropped fields that the parser reads under another name, since they would undo the change. */
+function withoutRenamed(
+  names: ReadonlySet<string>,
+  merge: Merge,
+  isFaithful: (json: string) => boolean,
+): string {
+  if (names.size === 0) return merge(() => false);
+  if (names.size <= probedNamesMax) {
+    const unread = new Set(names.values().filter((name) => isFaithful(merge((one) => one === name))));
+    const merged = merge((name) => unread.has(name));
+    if (isFaithful(merged)) return merged;
+  }
+  throw new Error("the parser would read the update differently beside the fields that it drops");
 }
 
 /** Throws if `stored` has invalid UTF-8, which the update would corrupt. */
@@ -111,6 +143,7 @@ export function editValue<T>(codec: LossyCodec<T>, pair: Stored): Edit<T> {
   const edit = orInvalid(pair.Key, () => codec.edit?.(pair.Value));
   return {
     value: edit === undefined ? decodeValue(codec, pair) : edit.value,
+    end: edit?.end,
     encode: (changed) => {
       // A value that cannot be encoded is the caller's error.
       const encoded = codec.encode(changed);

@@ -1,10 +1,10 @@
-/** A JSON document as a tree, which links a parser's result to the stored text. */
+/** A JSON document as a tree that keeps the stored digits of its numbers. */
 
 export interface JsonNode {
   readonly kind: "list" | "object" | "scalar";
   /** The JSON with each number's own digits. */
   readonly source: string;
-  /** The JSON as JavaScript reads it. */
+  /** A scalar's JSON as JavaScript reads it. Lists and objects have equal ones if they read the same. */
   readonly text: string;
   /** The JavaScript object or array, which may have changed since. */
   readonly object: object | undefined;
@@ -16,16 +16,28 @@ export interface JsonNode {
   dropped?: readonly (readonly [string, JsonNode])[] | "unknown";
 }
 
+/** Replaces each distinct text by a short name, so that a nested value is not copied at each level. */
+export type Intern = (text: string) => string;
+
+export function newIntern(): Intern {
+  const names = new Map<string, string>();
+  return (text) => {
+    if (!names.has(text)) names.set(text, `#${names.size}`);
+    return names.get(text) ?? "";
+  };
+}
+
 const noChildren: ReadonlyMap<string, JsonNode> = new Map();
 
 const keepDigits = (_: string, value: unknown, context?: { source?: string }): unknown =>
   typeof value === "number" ? JSON.rawJSON(context?.source ?? "") : value;
 
-export function toTree(value: unknown, json: string): JsonNode {
-  return toNode(value, JSON.parse(json, keepDigits));
+/** Only trees of one `intern` are comparable. */
+export function toTree(value: unknown, json: string, intern: Intern): JsonNode {
+  return toNode(value, JSON.parse(json, keepDigits), intern);
 }
 
-function toNode(value: unknown, json: unknown): JsonNode {
+function toNode(value: unknown, json: unknown, intern: Intern): JsonNode {
   if (typeof json !== "object" || json === null || JSON.isRawJSON(json)) {
     const source = JSON.stringify(json);
     const text = JSON.isRawJSON(json) ? JSON.stringify(Number(source)) : source;
@@ -35,19 +47,23 @@ function toNode(value: unknown, json: unknown): JsonNode {
   const kind = Array.isArray(json) ? "list" : "object";
   const object = typeof value === "object" && value !== null ? value : undefined;
   const entries = Object.entries(json).map(
-    ([name, one]) => [name, toNode(object && Reflect.get(object, name), one)] as const,
+    ([name, one]) => [name, toNode(object && Reflect.get(object, name), one, intern)] as const,
   );
   const join = (form: "source" | "text"): string =>
     joinJson(
       kind,
       entries.map(([name, one]) => [name, one[form]]),
     );
-  return { kind, source: join("source"), text: join("text"), object, children: new Map(entries) };
+  return { kind, source: join("source"), text: intern(join("text")), object, children: new Map(entries) };
 }
 
+/** Concatenates instead of joining, since runtimes then share the parts. */
 export function joinJson(kind: JsonNode["kind"], entries: readonly (readonly [string, string])[]): string {
-  if (kind === "list") return `[${entries.map(([, json]) => json).join(",")}]`;
-  return `{${entries.map(([name, json]) => `${JSON.stringify(name)}:${json}`).join(",")}}`;
+  let body = "";
+  for (const [at, [name, json]] of entries.entries()) {
+    body += (at === 0 ? "" : ",") + (kind === "list" ? json : `${JSON.stringify(name)}:${json}`);
+  }
+  return kind === "list" ? `[${body}]` : `{${body}}`;
 }
 
 export function walk(node: JsonNode): JsonNode[] {
@@ -56,77 +72,9 @@ export function walk(node: JsonNode): JsonNode[] {
   return nodes;
 }
 
-/** Sets `stored` and `dropped` throughout `root`, the parser's result. */
-export function linkToStored(root: JsonNode, storedRoot: JsonNode): void {
-  const byObject = new Map(walk(storedRoot).map((node) => [node.object, node]));
-  byObject.delete(undefined);
-
-  const link = (seen: JsonNode, place: JsonNode | undefined): void => {
-    const stored = byObject.get(seen.object) ?? (place?.kind === seen.kind ? place : undefined);
-    if (stored !== undefined) seen.stored = stored;
-    if (stored?.kind === "object" && !(seen.object instanceof Map)) {
-      // The parser has deleted a field that its argument no longer has.
-      seen.dropped = [...stored.children].filter(
-        ([name]) => !seen.children.has(name) && Object.hasOwn(stored.object ?? {}, name),
-      );
-    }
-
-    const places =
-      stored?.kind === "list" && stored.text !== seen.text
-        ? matchStored(seen, stored, byObject)
-        : stored?.children;
-    for (const [name, child] of seen.children) link(child, places?.get(name));
-  };
-  link(root, storedRoot);
-}
-
-/** A parser may sort, filter and convert elements. Only the values that it passes on unchanged identify them. */
-function matchStored(
-  seen: JsonNode,
-  stored: JsonNode,
-  byObject: ReadonlyMap<object | undefined, JsonNode>,
-): Map<string, JsonNode> {
-  const before = [...stored.children.values()].map((node) => ({ node, leaves: leavesOf(node) }));
-  const after = [...seen.children].map(([name, node]) => ({ name, node, leaves: leavesOf(node) }));
-  const [storedLeaves, seenLeaves] = [
-    before.flatMap(({ leaves }) => leaves),
-    after.flatMap(({ leaves }) => leaves),
-  ];
-  const known = new Set(storedLeaves.map(({ field }) => field));
-  const shown = new Set(seenLeaves.map(({ path }) => path));
-  const converted = new Set(seenLeaves.filter(({ field }) => !known.has(field)).map(({ path }) => path));
-  const keyOf = ({ leaves }: { leaves: readonly Leaf[] }): string =>
-    leaves
-      .flatMap(({ path, field }) => (shown.has(path) && !converted.has(path) ? field : []))
-      .toSorted()
-      .join();
-
-  const dropsFields = storedLeaves.some(({ path }) => !shown.has(path));
-  const candidates = Map.groupBy(before, keyOf);
-  const places = new Map<string, JsonNode>();
-  for (const [key, group] of Map.groupBy(after, keyOf)) {
-    const found = candidates.get(key) ?? [];
-    const isCertain =
-      (found.length === group.length && new Set(group.map(({ node }) => node.text)).size === 1) ||
-      new Set(found.map(({ node }) => node.source)).size === 1;
-    for (const [at, { name, node }] of group.entries()) {
-      const match = isCertain ? (found[at] ?? found[0]) : undefined;
-      if (match !== undefined) places.set(name, match.node);
-      else if (dropsFields && node.kind !== "scalar" && !byObject.has(node.object)) node.dropped = "unknown";
-    }
-  }
-  return places;
-}
-
-interface Leaf {
-  readonly path: string;
-  /** The path with the value. */
-  readonly field: string;
-}
-
-/** The elements of a list share a path, since their order may differ. */
-function leavesOf(node: JsonNode, path = ""): Leaf[] {
-  if (node.kind === "scalar") return [{ path, field: `${path}=${node.text}` }];
-  const step = (name: string): string => (node.kind === "list" ? "[]" : JSON.stringify(name));
-  return [...node.children].flatMap(([name, child]) => leavesOf(child, path + step(name)));
+/** Compares significant digits, which a number's notation does not affect. */
+export function isRounded({ kind, source, text }: JsonNode): boolean {
+  const digitsOf = (json: string): string | undefined =>
+    /[1-9](?:\d*[1-9])?/u.exec(json.replace(/[eE].*|\./gu, ""))?.[0];
+  return kind === "scalar" && source !== text && digitsOf(source) !== digitsOf(text);
 }

@@ -2,10 +2,10 @@
  * Keeps the parts of a JSON document that its reader could not see: digits beyond the precision of a number, and
  * fields that a parser has dropped.
  *
- * Such a part follows its owner: the key, the same JavaScript object, or an unchanged copy. A changed copy looks like
- * a new object, so it gets no dropped field, and an update that may lose one this way fails.
+ * Such a part follows its owner: the key, the same JavaScript object, its only spread, or an unchanged copy. Any other
+ * object is new, so it gets no dropped field, and an update that may lose one this way fails.
  */
-import { joinJson, walk, type JsonNode } from "./json-tree.ts";
+import { isRounded, joinJson, walk, type JsonNode } from "./json-tree.ts";
 
 interface Versions {
   readonly stored: JsonNode;
@@ -13,22 +13,27 @@ interface Versions {
   readonly seen: JsonNode;
   /** The caller's result. */
   readonly wanted: JsonNode;
+  /** The seen objects of which `wanted` has a spread, by that copy. */
+  readonly origins: ReadonlyMap<JsonNode, JsonNode>;
 }
 
 function refuse(part: string): never {
-  throw new Error(`the update may lose ${part}: change their object in place instead of a copy`);
+  throw new Error(
+    `the update may lose ${part}: keep, spread or change their object, and add new ones in another update`,
+  );
 }
 
-/** Returns the JSON of `wanted` with those parts. Throws if their owner is uncertain. */
-export function keepUnseen(roots: Versions, keeps: "all" | "digits"): string {
+/** Returns the JSON of `wanted` with those parts. Throws if their owner is uncertain. `keeps` selects fields. */
+export function keepUnseen(roots: Versions, keeps: (name: string) => boolean): string {
   const before = walk(roots.seen);
   const byObject = Map.groupBy(before, ({ object }) => object);
-  const sameObject = ({ object }: JsonNode): JsonNode | undefined => {
-    const found = object && byObject.get(object);
-    return found?.length === 1 ? found[0] : undefined;
+  const sameObject = (node: JsonNode): JsonNode | undefined => {
+    const found = node.object && byObject.get(node.object);
+    return found?.length === 1 ? found[0] : roots.origins.get(node);
   };
   const survivors = new Set(walk(roots.wanted).map(sameObject));
-  const hasDropped = ({ dropped = [] }: JsonNode): boolean => keeps === "all" && dropped.length > 0;
+  const hasDropped = ({ dropped = [] }: JsonNode): boolean =>
+    dropped === "unknown" || dropped.some(([name]) => keeps(name));
   const kept = new Set<JsonNode | undefined>();
   const added: JsonNode[] = [];
 
@@ -63,7 +68,9 @@ export function keepUnseen(roots: Versions, keeps: "all" | "digits"): string {
     if (dropped !== undefined && !isCertain) refuse("fields that the parser drops");
 
     const places = seen?.kind === "list" ? matchEqual({ seen, wanted }, survivors) : seen?.children;
-    const entries = new Map(dropped?.map(([name, node]) => [name, node.source]));
+    const entries = new Map(
+      dropped?.filter(([name]) => keeps(name)).map(([name, node]) => [name, node.source]),
+    );
     for (const [name, child] of wanted.children) {
       entries.set(name, render(child, places?.get(name), isCertain));
     }
@@ -79,11 +86,17 @@ export function keepUnseen(roots: Versions, keeps: "all" | "digits"): string {
   ) {
     refuse("fields that the parser drops");
   }
-  const written = new Set(added.map(({ source }) => source));
+  const written = new Set(added.map(({ text }) => text));
   if (walk(roots.stored).some((node) => !kept.has(node) && written.has(node.text) && isRounded(node))) {
     refuse("the digits of large numbers");
   }
   return json;
+}
+
+/** Returns the names of the fields that the parser has dropped. */
+export function droppedNames(seen: JsonNode): Set<string> {
+  const fields = walk(seen).flatMap(({ dropped = [] }) => (dropped === "unknown" ? [] : dropped));
+  return new Set(fields.map(([name]) => name));
 }
 
 function inStoredOrder(
@@ -104,7 +117,7 @@ function isOpaque({ children, stored }: JsonNode): boolean {
 
 /** Matches equal elements in their order, unless they differ in the store and their number has changed. */
 function matchEqual(
-  { seen, wanted }: Omit<Versions, "stored">,
+  { seen, wanted }: Pick<Versions, "seen" | "wanted">,
   survivors: ReadonlySet<JsonNode | undefined>,
 ): Map<string, JsonNode> {
   const elements = [...seen.children.values()];
@@ -118,17 +131,10 @@ function matchEqual(
   const places = new Map<string, JsonNode>();
   for (const [text, group] of Map.groupBy(wanted.children, ([, node]) => node.text)) {
     const found = candidates.get(text) ?? [];
-    const isUniform = new Set(found.map(({ stored }) => stored?.source)).size === 1;
+    const isUniform = found.slice(1).every(({ stored }) => stored?.source === found[0]?.stored?.source);
     const mayResize = isUniform && (found.length > group.length || found[0]?.kind === "scalar");
     if (found.length !== group.length && !mayResize) continue;
     for (const [at, [name]] of group.entries()) if (found[at] !== undefined) places.set(name, found[at]);
   }
   return places;
-}
-
-/** Compares significant digits, which a number's notation does not affect. */
-function isRounded({ kind, source, text }: JsonNode): boolean {
-  const digitsOf = (json: string): string | undefined =>
-    /[1-9](?:\d*[1-9])?/u.exec(json.replace(/[eE].*|\./gu, ""))?.[0];
-  return kind === "scalar" && digitsOf(source) !== digitsOf(text);
 }

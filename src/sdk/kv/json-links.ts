@@ -1,0 +1,151 @@
+/**
+ * Links each value of a parser's result to the stored value that it was made from.
+ *
+ * A parser may sort, filter, add and convert the elements of a list. Positions therefore count only in a list from
+ * which it has merely dropped fields. Otherwise an element is linked if it is the same JavaScript object, or if it
+ * agrees with exactly one stored element in every field that both have.
+ */
+import { isRounded, walk, type Intern, type JsonNode } from "./json-tree.ts";
+
+/** A list's element, and its scalars by path, without those in nested lists. */
+interface Element {
+  readonly name: string;
+  readonly node: JsonNode;
+  readonly fields: ReadonlyMap<string, string>;
+}
+
+/** Sets `stored` and `dropped` throughout `root`, the parser's result. */
+export function linkToStored(root: JsonNode, storedRoot: JsonNode, intern: Intern): void {
+  const byObject = new Map(walk(storedRoot).map((node) => [node.object, node]));
+  byObject.delete(undefined);
+
+  const verdicts = new Map<JsonNode, { readonly stored: JsonNode; readonly isStripped: boolean }>();
+  /** Tests whether `seen` is `stored` without some fields, at any depth. */
+  const isStripped = (seen: JsonNode, stored: JsonNode | undefined): boolean => {
+    if (seen.kind !== stored?.kind) return false;
+    if (seen.kind === "scalar" || seen.text === stored.text) return seen.text === stored.text;
+    const known = verdicts.get(seen);
+    if (known?.stored === stored) return known.isStripped;
+
+    const hasAll = seen.kind === "object" || seen.children.size === stored.children.size;
+    const verdict =
+      hasAll && [...seen.children].every(([name, one]) => isStripped(one, stored.children.get(name)));
+    verdicts.set(seen, { stored, isStripped: verdict });
+    return verdict;
+  };
+
+  const link = (seen: JsonNode, place: JsonNode | undefined): void => {
+    const stored = byObject.get(seen.object) ?? (place?.kind === seen.kind ? place : undefined);
+    if (stored !== undefined) seen.stored = stored;
+    if (stored?.kind === "object" && !(seen.object instanceof Map)) {
+      // The parser has deleted a field that its argument no longer has.
+      seen.dropped = [...stored.children].filter(
+        ([name]) => !seen.children.has(name) && Object.hasOwn(stored.object ?? {}, name),
+      );
+    }
+
+    const isChangedList = stored?.kind === "list" && !isStripped(seen, stored);
+    const places = isChangedList ? matchList(seen, stored) : stored?.children;
+    for (const [name, child] of seen.children) link(child, places?.get(name));
+  };
+
+  const matchList = (seen: JsonNode, stored: JsonNode): Map<string, JsonNode> => {
+    const passedOn = new Set(seen.children.values().map(({ object }) => byObject.get(object)));
+    const before = elementsOf(stored, intern).filter(({ node }) => !passedOn.has(node));
+    const after = elementsOf(seen, intern).filter(({ node }) => !byObject.has(node.object));
+    const places = matchElements(before, after);
+
+    const matched = new Set(places.values());
+    const unmatched = after.filter(({ name }) => !places.has(name)).map(({ node }) => node);
+    const left = before.map(({ node }) => node).filter((node) => !matched.has(node));
+    if (unmatched.length > 0 && mayHide(left, unmatched, intern)) {
+      for (const node of unmatched) if (node.kind !== "scalar") node.dropped = "unknown";
+    }
+    return places;
+  };
+
+  link(root, storedRoot);
+}
+
+function elementsOf(list: JsonNode, intern: Intern): Element[] {
+  return Array.from(list.children, ([name, node]) => {
+    const paths = pathsOf(node, intern, { entersLists: false });
+    const scalars = paths.filter(([, { kind }]) => kind === "scalar");
+    return { name, node, fields: new Map(scalars.map(([path, { text }]) => [path, text])) };
+  });
+}
+
+/** Lists a value and its parts. The elements of a list share a path, since their order may differ. */
+function pathsOf(
+  root: JsonNode,
+  intern: Intern,
+  { entersLists }: { entersLists: boolean },
+): [string, JsonNode][] {
+  const found: [string, JsonNode][] = [["", root]];
+  for (const [path, { kind, children }] of found) {
+    if (kind === "list" && !entersLists) continue;
+    for (const [name, child] of children) {
+      found.push([intern(kind === "list" ? `${path}[` : `${path}.${name}`), child]);
+    }
+  }
+  return found;
+}
+
+/** Returns the stored element of each seen one that is certain, by the seen one's name. */
+function matchElements(before: readonly Element[], after: readonly Element[]): Map<string, JsonNode> {
+  const counts = countBy([...before, ...after].flatMap(({ fields }) => [...fields.keys()]));
+  const keyOf = ({ node, fields }: Element): string => {
+    const common = [...fields].filter(([path]) => counts.get(path) === before.length + after.length);
+    return node.kind === "scalar" ? node.text : `${node.kind} ${common.map(String).toSorted().join()}`;
+  };
+
+  const candidates = Map.groupBy(before, keyOf);
+  const places = new Map<string, JsonNode>();
+  for (const [key, group] of Map.groupBy(after, keyOf)) {
+    const found = candidates.get(key) ?? [];
+    // The order among elements that look the same, or that are stored the same, makes no difference.
+    const isCertain =
+      (found.length === group.length && isUniform(group, "text")) ||
+      (found.length >= group.length && isUniform(found, "source"));
+    if (!isCertain || !group.every((one, at) => agrees(one, found[at]))) continue;
+    for (const [at, { name }] of group.entries()) {
+      if (found[at] !== undefined) places.set(name, found[at].node);
+    }
+  }
+  return places;
+}
+
+function isUniform([first, ...rest]: readonly Element[], form: "text" | "source"): boolean {
+  return rest.every(({ node }) => node[form] === first?.node[form]);
+}
+
+/** Tests whether the fields that both elements have are equal. Unless the seen one has none, they must share one. */
+function agrees({ fields }: Element, stored: Element | undefined): boolean {
+  const shared = [...fields].filter(([path]) => stored?.fields.has(path));
+  return (
+    (shared.length > 0 || fields.size === 0) &&
+    shared.every(([path, text]) => stored?.fields.get(path) === text)
+  );
+}
+
+/** Tests whether stored elements may have a part that the seen ones do not show. */
+function mayHide(stored: readonly JsonNode[], seen: readonly JsonNode[], intern: Intern): boolean {
+  const [before = [], after = []] = [stored, seen].map((nodes) =>
+    nodes.flatMap((node) => pathsOf(node, intern, { entersLists: true })),
+  );
+  const shown = countBy(after.map(([path]) => path));
+  // A filtered list has fewer of each path.
+  const leastCount = (count: number): number => (stored.length > seen.length ? 1 : count);
+  return (
+    before.some(([, node]) => isRounded(node)) ||
+    countBy(before.map(([path]) => path))
+      .entries()
+      .some(([path, count]) => (shown.get(path) ?? 0) < leastCount(count))
+  );
+}
+
+function countBy(texts: readonly string[]): Map<string, number> {
+  const counts = new Map<string, number>();
+  for (const text of texts) counts.set(text, (counts.get(text) ?? 0) + 1);
+  return counts;
+}
