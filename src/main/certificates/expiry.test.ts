@@ -87,7 +87,12 @@ test.each([
     const days: number[] = [];
     using _ = new CertificateExpiry(
       {
-        ownCertificates: { verdicts: () => verdicts, report: () => [], prepareReload: () => () => undefined },
+        ownCertificates: {
+          verdicts: () => verdicts,
+          report: () => [],
+          certainFacts: () => new Set<string>(),
+          prepareReload: () => () => undefined,
+        },
         leaves: { reportMetrics: () => undefined },
         clock: new ManualClock(0),
         metrics: {

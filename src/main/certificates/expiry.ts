@@ -23,7 +23,7 @@ const gauges: Readonly<Record<Stanza, string>> = {
 };
 
 export interface ExpiryDeps {
-  readonly ownCertificates: Pick<OwnCertificates, "verdicts" | "report" | "prepareReload">;
+  readonly ownCertificates: Pick<OwnCertificates, "verdicts" | "report" | "certainFacts" | "prepareReload">;
   readonly leaves: { reportMetrics(): void };
   readonly clock: Clock;
   readonly metrics: Metrics;
@@ -89,10 +89,14 @@ export class CertificateExpiry implements Disposable {
 
   #logRefusals(nowMs: number): void {
     const { ownCertificates, log } = this.#deps;
+    const certainFacts = ownCertificates.certainFacts(nowMs);
     for (const { Kind, Stanzas, Fact, Remedy } of ownCertificates.report(nowMs)) {
       if (Kind === "expiring" || Kind === "expired") continue;
       const fields = { certificate: Stanzas?.join(", "), reason: Fact, suggested_action: Remedy };
-      log.warn("TLS peers will refuse this agent's certificate", fields);
+      log.warn(
+        `TLS peers ${certainFacts.has(Fact) ? "will" : "may"} refuse this agent's certificate`,
+        fields,
+      );
     }
   }
 

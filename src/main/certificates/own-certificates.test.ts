@@ -62,7 +62,7 @@ test.each([
 test.each([
   [
     unsigning,
-    /^tls.internal_rpc, tls.https, tls.grpc: TLS handshakes will fail: .*digitalSignature. Reissue.* \(cert_file = \S/u,
+    /^tls.internal_rpc, tls.https, tls.grpc: TLS handshakes may fail: .*digitalSignature. Reissue.* \(cert_file = \S/u,
   ],
   [
     { ...filesOf({}), ca_file: save(root.cert + namesake.cert), verify_outgoing: true },
@@ -119,10 +119,10 @@ function validateSettings(settings: object): ReturnType<typeof validate> {
 test.each<[problem: string, files: object, failing: Use[]]>([
   ["another key", { ...foreign, key_file: serverOnly.key_file }, everyUse],
   ["a key that the runtime does not load", filesOf({ extensions: [ext.usage(0x08)] }), everyUse],
-  ["no digitalSignature", unsigning, served],
+  ["no digitalSignature", unsigning, ["server"]],
   ["only clientAuth", filesOf({ extensions: [ext.purposes("client")] }), served],
-  ["only anyExtendedKeyUsage", filesOf({ extensions: [ext.purposes("any")] }), served],
-  ["an unknown critical extension", filesOf({ extensions: [ext.raw("2a0304", "0500", true)] }), served],
+  ["only anyExtendedKeyUsage", filesOf({ extensions: [ext.purposes("any")] }), ["server"]],
+  ["an unknown critical extension", filesOf({ extensions: [ext.raw("2a0304", "0500", true)] }), ["server"]],
   ["an expired certificate", expired, served],
   ["only an expired CA", filesOf({}, endedRoot), verifying],
   ["only an expired CA of the peers", { ...filesOf({}), ca_file: save(endedRoot.cert) }, verifying],

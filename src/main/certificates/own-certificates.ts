@@ -13,6 +13,7 @@ import {
   checkCertificateSet,
   expiredTrust,
   leafDefects,
+  universalDefects,
   type CertificateLifetime,
   type CertificateSet,
   type CertificateUse,
@@ -105,10 +106,12 @@ export class OwnCertificates {
    * whether a client certificate or a name is required, and which CAs count.
    */
   certainFacts(nowMs: number): ReadonlySet<string> {
-    const problems = this.#files.flatMap(({ use, isServed, isRenewed, set }) => {
+    const problems = this.#files.flatMap(({ stanza, use, isServed, isRenewed, set }) => {
       if (set instanceof TlsSetupError) return [fileProblem(set)].filter(({ kind }) => kind === "unusable");
+      const defectsOf = stanza === "tls.internal_rpc" ? leafDefects : universalDefects;
       return [
-        ...((isServed && !isRenewed) || !isLoadable(set) ? leafDefects(set, nowMs) : []),
+        ...(isServed && !isRenewed ? defectsOf(set, nowMs) : []),
+        ...(isLoadable(set) ? [] : leafDefects(set, nowMs)),
         ...(use.verifiesPeers === true ? expiredTrust(set, nowMs) : []),
       ];
     });

@@ -74,8 +74,10 @@ export function checkCertificateSet(
   return { problems, lifetimes };
 }
 
+const anyExtendedKeyUsage = "2.5.29.37.0";
+
 /**
- * Returns the problems for which a client refuses a server's certificate, whichever CAs it trusts and whichever name it
+ * Returns the problems for which an agent refuses a server's certificate, whichever CAs it trusts and whichever name it
  * expects. A validity that has yet to begin is not among them, since it may begin before the certificate is used.
  */
 export function leafDefects({ cert = "" }: CertificateSet, nowMs: number): readonly CertificateProblem[] {
@@ -83,6 +85,15 @@ export function leafDefects({ cert = "" }: CertificateSet, nowMs: number): reado
   if (leaf === undefined) return [];
   const { problems } = checkCertificateSet({ cert: leaf.toString() }, { roles: ["server"] }, nowMs);
   return problems.filter(({ kind }) => kind !== "not-yet-valid");
+}
+
+/** Returns those of `leafDefects` that also stop the clients of other TLS libraries, which accept more. */
+export function universalDefects(set: CertificateSet, nowMs: number): readonly CertificateProblem[] {
+  const [leaf] = parseAll(pemSections(set.cert ?? ""));
+  const allowsAnyUse = leaf?.keyUsage?.includes(anyExtendedKeyUsage) === true;
+  return leafDefects(set, nowMs).filter(
+    ({ kind }) => kind === "expired" || (kind === "extended-key-usage" && !allowsAnyUse),
+  );
 }
 
 /** Returns the expiry of each CA if all have expired, so that the set verifies no peer. */
