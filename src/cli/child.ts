@@ -24,10 +24,9 @@ export function exitError(end: ChildEnd): string | undefined {
 }
 
 /** The names in `ChildEnd`. */
-const signalNames: Readonly<Record<InterruptSignal, string>> = {
+const signalNames: Readonly<Record<Exclude<InterruptSignal, "SIGQUIT">, string>> = {
   SIGHUP: "hangup",
   SIGINT: "interrupt",
-  SIGQUIT: "quit",
   SIGTERM: "terminated",
 };
 
@@ -60,10 +59,11 @@ export class Interrupts implements Disposable {
     return isGraceful;
   }
 
-  /** Returns the first interrupt, if a child died of a signal that `terminate` sends for it. */
+  /** Returns the first interrupt, if a child died of a signal that `terminate` sends for it. Never SIGQUIT. */
   causeOf(end: ChildEnd): InterruptSignal | undefined {
     const cause = this.#cause;
-    if (cause === undefined || end.kind !== "signal") return undefined;
+    // Ending by SIGQUIT would write a core dump with the ACL token.
+    if (cause === undefined || cause === "SIGQUIT" || end.kind !== "signal") return undefined;
     return end.signal === signalNames[cause] || end.signal === signalNames.SIGTERM ? cause : undefined;
   }
 

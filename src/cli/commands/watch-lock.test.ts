@@ -341,9 +341,10 @@ Cleanup succeeded
     { when: "with a loss", flags: [], signal: "terminated", result: 2 },
     { when: "before", flags: [], signal: "killed", result: 2 },
     { when: "before", flags: [], signal: "segmentation fault", result: 2 },
+    { when: "before", flags: [], signal: "quit", result: 2 },
     { when: "before", flags: ["-child-exit-code=false"], signal: "terminated", result: 0 },
   ])(
-    "SIGTERM $when, $flags and a child's signal $signal give $result",
+    "a stop $when, $flags and a child's signal $signal give $result",
     async ({ when, flags, signal, result }) => {
       const { promise: ended, resolve } = Promise.withResolvers<ChildEnd>();
       const die = (): void => resolve({ kind: "signal", signal });
@@ -355,7 +356,7 @@ Cleanup succeeded
           return isLost ? { status: 404, headers: index } : undefined;
         }),
         child: (_, { interrupt }) => {
-          stop = () => interrupt("SIGTERM");
+          stop = () => interrupt(signal === "quit" ? "SIGQUIT" : "SIGTERM");
           if (when === "with a loss") return { ended, signalled: () => setImmediate(() => [stop(), die()]) };
           setImmediate(when === "before" ? stop : die);
           return { ended, signalled: die };

@@ -129,7 +129,8 @@ child and its descendants receive SIGTERM and, 5 seconds later, SIGKILL. If the 
 happen before anyone else can acquire the lock. With -n the lock is a semaphore with several holders. The ACL
 token, if any, requires write access to the prefix. Proconsul servers grant the lock in order of arrival.
 
-If the child dies of a signal that this command passed on, the command releases the lock and ends by that signal.`,
+If the child dies of a SIGTERM, SIGINT or SIGHUP that this command passed on, the command releases the lock and
+ends by that signal, except with -child-exit-code=false.`,
   exitCodes: {
     0: "the child exited with 0 while the lock was held",
     1: "error, or the lock was not acquired",
