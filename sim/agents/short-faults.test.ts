@@ -1,5 +1,7 @@
 /** With the default timing, a fault of a few seconds deposes the leader. That must cost no write and no voter. */
 import { expect, setDefaultTimeout, test } from "bun:test";
+import { returnedWrite } from "../../src/domain/errors/codes.ts";
+import { recoveryIndexRaise } from "../../src/domain/index-raise.ts";
 import { must } from "../../src/lib/assert.ts";
 import type { SimHost } from "../cluster/host.ts";
 import { SimCluster } from "./cluster.ts";
@@ -65,6 +67,12 @@ test.each(cuts.filter(({ cutMs }) => cutMs < 3_000))(
   },
 );
 
+test("an error that quotes the text of a returned write ends with the hold timeout", () => {
+  const { cluster, others } = start();
+  const read = () => http(others[0]!, `GET /v1/config/${encodeURIComponent(returnedWrite.text)}`);
+  expect(cluster.run(read, "the read", 10_000).text).toContain(returnedWrite.text);
+});
+
 test.each([1, 2, 3])("a pause of the leader within a restore causes no election, seed %d", (seed) => {
   const { cluster, old } = start(seed);
   cluster.run(() => http(old, "PUT /v1/kv/a", { body: "backup" }));
@@ -84,6 +92,29 @@ test.each([1, 2, 3])("a pause of the leader within a restore causes no election,
   old.stall(600_000);
   cluster.pass(2_000);
   expect(cluster.term).toBeGreaterThan(term);
+});
+
+test.each([1, 2])("a leader that freezes within its raise follows its successor's, seed %d", (seed) => {
+  const plan = { serverCount: 3, agentCount: 0, stepMs: 0, raftMultiplier: 5 };
+  const cluster = new SimCluster({ seed, plan, hasTwoClusters: true }).start();
+  cluster.pass(3_000);
+  const [survivor, ...lost] = cluster.servers as [SimHost, SimHost, SimHost];
+  survivor.crash(false);
+  for (const one of lost) cluster.wipe(one);
+  for (const one of cluster.servers) one.start();
+
+  const isRaised = (): boolean => (survivor.core?.consensus.status().lastIndex ?? 0) > recoveryIndexRaise;
+  cluster.until(() => (isRaised() ? undefined : "there is no raise"), { stepMs: 1 });
+  survivor.stall(12_000);
+  cluster.pass(30_000);
+  const { term, lastIndex } = consensusOf(cluster.leader).status();
+  expect(consensusOf(survivor).status()).toMatchObject({
+    role: "follower",
+    isDiverged: false,
+    term,
+    lastIndex,
+  });
+  expect(lastIndex).toBeWithin(recoveryIndexRaise, recoveryIndexRaise + 100);
 });
 
 test.each([1, 2, 3])("a leader that returns after its removal votes within seconds, seed %d", (seed) => {

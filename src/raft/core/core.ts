@@ -177,7 +177,7 @@ export class RaftCore {
         return this.#leading.command(input);
       case "restored":
         assert(this.isRestoring(input.proposalId), "only a snapshot with an active plan can be installed");
-        return this.#leading?.completeRestore();
+        return this.#leading?.completeRestore(input.checksums);
       case "restoreFailed":
         return this.#leading?.abandonRestore(input.proposalId);
       case "bootstrap":

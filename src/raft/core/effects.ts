@@ -95,7 +95,11 @@ export type Input =
    * The planned snapshot is stored and loaded into the state machine. Valid only right after a step that left
    * `core.isRestoring(proposalId)` true. Yields `proposed` for the no-op that follows the snapshot.
    */
-  | { readonly kind: "restored"; readonly proposalId: number }
+  | {
+      readonly kind: "restored";
+      readonly proposalId: number;
+      readonly checksums?: SnapshotMetadata["checksums"];
+    }
   /** The planned snapshot is not in the store, and never will be; normal operation resumes. Ignored if not planned. */
   | { readonly kind: "restoreFailed"; readonly proposalId: number }
   /** ReadIndex request: confirms leadership with a quorum after this input. Yields `verified` or `refused`. */

@@ -89,7 +89,7 @@ export interface SnapshotMetadata extends SnapshotEnd {
   /** Latest configuration at or before `index`. `configurationIndex` is the index of its entry. */
   readonly configuration: Configuration;
   readonly configurationIndex: LogIndex;
-  /** Checksums of the log through `index`. The core only passes them on. */
+  /** Checksums of the log through `index`. The core reads only their forks. */
   readonly checksums?: readonly LogChecksum[] | undefined;
 }
 

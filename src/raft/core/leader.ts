@@ -209,10 +209,10 @@ export class LeaderState {
   }
 
   /** Completes a restore: restarts the log after the snapshot and probes all followers again. */
-  completeRestore(): void {
+  completeRestore(checksums: SnapshotMetadata["checksums"]): void {
     const { proposalId, metadata } = must(this.#restore, "a plan must be active");
     this.#restore = undefined;
-    this.#state.completeRestore(metadata);
+    this.#state.completeRestore({ ...metadata, checksums });
     this.#replicator.restart();
     const firstIndex = logIndex(metadata.index + 1);
     // Once this no-op commits, a quorum has installed the snapshot.

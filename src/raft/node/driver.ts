@@ -286,7 +286,7 @@ export class Driver {
     if (this.#isStopped || !this.#deps.core.isRestoring(proposalId)) return false;
     this.applier.completeRestore(user);
     // Must precede the queued inputs, so that they are evaluated against the new log.
-    this.#inputs.unshift({ kind: "restored", proposalId });
+    this.#inputs.unshift({ kind: "restored", proposalId, checksums: user.metadata.checksums });
     this.#step();
     return true;
   }

@@ -237,6 +237,11 @@ function registration(facts: MemberFacts, service: NodeService | undefined): Mem
   return { kind: "register", request, because: "member joined, marking health alive" };
 }
 
+/** Tests whether a check is one that a leader writes for a member. */
+export function isGossipCheck({ CheckID, Output }: HealthCheck): boolean {
+  return CheckID === gossipCheckId && (Output === aliveOutput || Output === failedOutput);
+}
+
 function gossipCheck(name: string, status: "passing" | "critical"): HealthCheck {
   return HealthCheck.make({
     Node: name,

@@ -1,4 +1,5 @@
 /** Explains servers whose snapshot contradicts their leader's log. Pure. */
+import { recoveryIndexRaise } from "../../domain/index-raise.ts";
 import type { QuorumFinding, SurveyedServer } from "../../wire/structs/quorum.ts";
 import { mismatchFindings } from "../checksums/mismatch-findings.ts";
 import { quorumOf } from "../leader/autopilot/autopilot-core.ts";
@@ -33,7 +34,7 @@ export function divergenceHint({ Report, Partial }: SurveyedServer, { leader }: 
   return ' If this lasts after a failed restore, it cannot catch up: follow "A restore that fails" in docs/operate/backups.md.';
 }
 
-function replacementRemedy(facts: ClusterFacts, { Name }: RespondingServer): string {
+function replacementRemedy(facts: ClusterFacts, { Name, Report }: RespondingServer): string {
   if (mismatchFindings(facts).length > 0) {
     return `Keep the data of ${Name} for now: the other servers differ too. Include it when you compare them.`;
   }
@@ -42,7 +43,18 @@ function replacementRemedy(facts: ClusterFacts, { Name }: RespondingServer): str
     "The other voters commit without it, but it may have writes that they lack. " +
     `First run "proconsul snapshot save -stale FILE" on ${Name}, with a management token of its own data if ACLs are on. ` +
     `Stop ${Name}, move its raft directory aside, and start it again. Keep that directory if the save has failed. ` +
-    'Then "proconsul snapshot diff FILE" shows what differs, and docs/operate/data-mismatch.md how to restore keys.'
+    'Then "proconsul snapshot diff FILE" shows what differs, and docs/operate/data-mismatch.md how to restore keys.' +
+    raiseRemedy(Report.LastIndex - (facts.leader?.Report.LastIndex ?? Infinity))
+  );
+}
+
+/** A recovered server has issued fencing tokens beyond the leader's log. */
+function raiseRemedy(leadCount: number): string {
+  if (leadCount <= 0) return "";
+  const amount = (Math.ceil(leadCount / recoveryIndexRaise) + 1) * recoveryIndexRaise;
+  return (
+    " Its index exceeds the leader's. If it has granted locks, their fencing tokens do too: finally stop the applications that write, " +
+    `save a snapshot of the cluster, and restore it with -raise-index-by=${amount}.`
   );
 }
 

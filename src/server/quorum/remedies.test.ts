@@ -179,6 +179,14 @@ test.each([
   });
 });
 
+test.each([
+  [100_000_094, "-raise-index-by=110000000."],
+  [3, "how to restore keys."],
+])("the remedy for a diverged server at index %d ends with %s", (LastIndex, end) => {
+  const servers = [up("a", { LastIndex: 200 }), up("b", { LastIndex: 200 }), diverged("c", { LastIndex })];
+  expect(findingsOf(servers).find(({ Kind }) => Kind === "diverged")?.Remedy).toEndWith(end);
+});
+
 test("a possible loss of writes precedes the other warnings", () => {
   const findings = findingsOf([up("a", { MayLackWrites: true }), up("b"), down("c")]);
   expect(findings.map(({ Kind }) => Kind)).toEqual(["writes-may-be-missing", "down"]);

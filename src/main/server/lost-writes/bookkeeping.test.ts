@@ -15,9 +15,8 @@ const register = (fields: Partial<RegisterRequest>) =>
 const deregister = (HasLeft: boolean) =>
   encodeCommand(deregisterCommand, { ...DeregisterRequest.make({ Node: "n" }), HasLeft });
 const history = (Op: string) => encodeCommand(kvHistoryCommand, KeyHistoryCommand.make({ Op }));
-const ca = (Op: string) =>
-  encodeCommand({ type: commandType.ca, codec: CaRequest, apply: () => undefined }, CaRequest.make({ Op }));
-const Check = check("serfHealth");
+const ca = (Op: string) => encodeCommand({ type: commandType.ca, codec: CaRequest }, CaRequest.make({ Op }));
+const Check = { ...check("serfHealth"), Output: "Agent alive and reachable" };
 
 test.each([
   ["a member's health", true, register({ Check })],
@@ -29,6 +28,7 @@ test.each([
   ["a certificate's serial number", true, ca("increment-provider-serial")],
   ["a new root certificate", false, ca("set-roots-config")],
   ["an external node", false, register({})],
+  ["a caller's check with that ID", false, register({ Check: check("serfHealth") })],
   ["a check", false, register({ Check: check("disk") })],
   ["a further check", false, register({ Check, Checks: [check("disk")] })],
   ["a service", false, register({ Check, Service: NodeService.make({ ID: "web" }) })],

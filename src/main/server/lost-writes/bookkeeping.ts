@@ -2,7 +2,6 @@
 import {
   agentVersionKey,
   consulService,
-  gossipCheckId,
   healthRecordingKeys,
   historyIdKey,
   skippedIndexesKey,
@@ -18,6 +17,7 @@ import { MsgpackReader } from "../../../wire/msgpack/reader.ts";
 import { RegisterRequest } from "../../../wire/structs/catalog.ts";
 import { CaRequest } from "../../../wire/structs/connect-ca.ts";
 import { SystemMetadataRequest } from "../../../wire/structs/operator.ts";
+import { isGossipCheck } from "../../../server/leader/members.ts";
 import { serverTokenKey } from "../../../server/acl/local-access.ts";
 
 /** Users write other keys of the system metadata, such as the minimum healthy share of a service. */
@@ -66,5 +66,5 @@ function isLeaderCommand(type: number, body: MsgpackReader): boolean {
 /** Matches the leader's update of a member's health, and an agent's update of its node, which follows each start. */
 function isMemberUpdate({ Check, Checks, Service, NodeMeta }: RegisterRequest): boolean {
   if ((Checks ?? []).length > 0 || (Service !== null && Service.ID !== consulService)) return false;
-  return Check === null ? NodeMeta?.[agentVersionKey] !== undefined : Check.CheckID === gossipCheckId;
+  return Check === null ? NodeMeta?.[agentVersionKey] !== undefined : isGossipCheck(Check);
 }

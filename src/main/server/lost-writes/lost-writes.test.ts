@@ -143,6 +143,11 @@ describe("the snapshot of a log that was raised after index 1", () => {
     expect(saved).toHaveLength(count);
   });
 
+  test("saves even bookkeeping if the leader's checksums begin after the first entry", async () => {
+    const late = { ...raised, checksums: withFork([{ Term: 3, First: 2, Index: 5, Sum: 7 }], 5, end) };
+    expect(await savedBy((stores) => append(stores, 0, [termStartsKey]), late)).toHaveLength(1);
+  });
+
   test("saves no uncommitted entry if an ordinary restore has made it", async () => {
     const restored = { ...raised, checksums: [{ Term: 3, First: 2, Index: 2, Sum: 2 }, restoreMark(end)] };
     expect(await savedBy((stores) => append(stores, 0, ["a user's"]), restored)).toEqual([]);

@@ -60,11 +60,6 @@ export function withCommitWatch(
   if (marker === undefined) return stores;
 
   const save = async (from: number, historyId?: string): Promise<void> => {
-    if (await holdsOnlyBookkeeping(stores, from)) {
-      log.info("the leader lacks committed entries, but none of them holds a write", { from });
-      return;
-    }
-
     // The marker trails the commit index, so later entries may have been acknowledged too.
     const scratch = new StateStore();
     const machine = machineOf(scratch);
@@ -85,9 +80,15 @@ export function withCommitWatch(
     });
   };
 
-  const watching = new CommitWatchingStore({ store, clock, status, save, marker });
+  const saveWrites = async (from: number): Promise<void> => {
+    if (!(await holdsOnlyBookkeeping(stores, from))) return save(from);
+    log.info("the leader lacks committed entries, but none of them holds a write", { from });
+  };
+
+  const watching = new CommitWatchingStore({ store, clock, status, save: saveWrites, marker });
   const snapshots = withSnapshotWatch(stores.snapshots, {
     save,
+    saveWrites,
     committedAtRisk: (end) => watching.committedAtRisk(end),
     replacedChecksums: async ({ index, checksums = [] }) => {
       if (index <= (status()?.appliedIndex ?? 0)) return [];

@@ -24,6 +24,7 @@ test.each([
   const snapshots = withSnapshotWatch(new MemorySnapshotStore(new ManualClock()), {
     committedAtRisk: () => ({ index: logIndex(50), term: term(2) }),
     replacedChecksums: async () => [],
+    saveWrites: () => Promise.reject(new Error("the first difference is unknown")),
     save: async (from, historyId) => {
       expect(await snapshots.newest()).toBeUndefined();
       saved.push(from, historyId);
@@ -51,6 +52,7 @@ test.each([
       committedAtRisk: () => undefined,
       replacedChecksums: async () => [{ ...checkpoint, Sum: 7 }],
       save: async (from) => void saved.push(from),
+      saveWrites: async (from) => void saved.push(from),
     });
     const metadata = {
       index: logIndex(90),

@@ -1,6 +1,6 @@
 /** Notices when a leader's snapshot lacks entries that this server knows to be committed. */
 import { compareLogs } from "../../../domain/checksums/compare-logs.ts";
-import type { LogChecksum } from "../../../domain/checksums/log-checksums.ts";
+import { forksOf, type LogChecksum } from "../../../domain/checksums/log-checksums.ts";
 import type { LogEnd, SnapshotMetadata } from "../../../raft/core/entry.ts";
 import type { Chunks, SnapshotStore } from "../../../raft/node/snapshot-store.ts";
 import { findTermStarts, overwrites, type TermStarts } from "../../../server/quorum/term-starts.ts";
@@ -13,6 +13,8 @@ export interface SnapshotWatchDeps {
   replacedChecksums(end: SnapshotMetadata): Promise<readonly LogChecksum[]>;
   /** Saves the state, unless `historyId` is given and the state has another. */
   save(from: number, historyId?: string): Promise<void>;
+  /** Saves the state, unless the entries from `from` on are only bookkeeping. No earlier entry may differ. */
+  saveWrites(from: number): Promise<void>;
 }
 
 /** Saves the state before such a snapshot becomes durable. If that fails, the write fails and the leader retries. */
@@ -39,9 +41,12 @@ export function withSnapshotWatch(snapshots: SnapshotStore, deps: SnapshotWatchD
     // Only a leader's own restore is staged, which continues this server's log.
     stage: (chunks) => snapshots.stage(chunks),
     write: async (metadata, chunks, crc) => {
-      const logs = compareLogs(await deps.replacedChecksums(metadata), metadata.checksums ?? []);
+      const { checksums = [] } = metadata;
+      const logs = compareLogs(await deps.replacedChecksums(metadata), checksums);
       if (logs.kind === "different") {
-        await deps.save(logs.from);
+        // Before the leader's first checksum, the logs may differ unnoticed.
+        const isExact = logs.from > (checksums[0]?.First ?? 0) || logs.from === forksOf(checksums)[0]?.from;
+        await (isExact ? deps.saveWrites(logs.from) : deps.save(logs.from));
         return snapshots.write(metadata, chunks, crc);
       }
 

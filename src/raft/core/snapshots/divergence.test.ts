@@ -1,4 +1,5 @@
 import { describe, expect, test } from "bun:test";
+import { withFork } from "../../../domain/checksums/log-checksums.ts";
 import { logIndex, term } from "../../../domain/log-index.ts";
 import type { AppendEntriesRequest, RaftRequest } from "../messages.ts";
 import { appendFrom, configurationOf, preVoteFrom, TestServer, voteFrom } from "../testing/cluster.ts";
@@ -200,3 +201,21 @@ describe("a snapshot whose sender's term has ended", () => {
     expect(effects).toMatchObject({ dropSnapshots: isDeleted ? [{ index: 3, term: 3 }] : [] });
   });
 });
+
+test.each([
+  { terms: [3], isReplaceable: true },
+  { terms: [3, 3], isReplaceable: false },
+])(
+  "a raise with the entries $terms gives way to a rejected leader's later one: $isReplaceable",
+  ({ terms, isReplaceable }) => {
+    const end = { index: logIndex(900), term: term(3) };
+    const snapshot = { ...end, configuration, configurationIndex, checksums: withFork([], 31, end) };
+    const server = new TestServer({ snapshot, terms, options });
+    const isRefused = (message: RaftRequest): boolean =>
+      JSON.stringify([server.send(message)]).includes("refused");
+
+    expect([firstEntry, heartbeat, snapshotFrom(5, [900, 5])].map(isRefused)).toEqual([true, true, true]);
+    const later = [appendFrom({ term: 5, previous: [903, 5] }), snapshotFrom(5, [902, 5])];
+    expect(later.map(isRefused)).toEqual([!isReplaceable, !isReplaceable]);
+  },
+);

@@ -10,8 +10,9 @@
  * The server cannot store entry 32, and must not acknowledge it as compacted. It rejects all requests of that leader,
  * which then counts it toward no quorum. It keeps its data and its vote, since a later leader may have the snapshot.
  */
+import { forksOf } from "../../../domain/checksums/log-checksums.ts";
 import type { Term } from "../../../domain/log-index.ts";
-import type { LogEnd } from "../entry.ts";
+import type { LogEnd, SnapshotMetadata } from "../entry.ts";
 import type { AppendEntriesRequest, InstallSnapshotRequest } from "../messages.ts";
 import type { Rules } from "../rules.ts";
 
@@ -26,7 +27,8 @@ export interface Divergence {
 
 interface Receiver {
   readonly term: Term;
-  readonly snapshot: LogEnd | undefined;
+  readonly snapshot: (LogEnd & Pick<SnapshotMetadata, "checksums">) | undefined;
+  readonly log: { readonly lastIndex: number };
   readonly divergence: Divergence | undefined;
   readonly rules: Rules;
 }
@@ -38,10 +40,21 @@ export function findDivergence(receiver: Receiver, message: LeaderRequest): Dive
   if (term < receiver.term) return undefined;
 
   const known = receiver.divergence;
-  if (known?.term === term && known.leader === leader && receiver.rules.remembersDivergence()) return known;
+  const isKnown = known?.term === term && known.leader === leader && receiver.rules.remembersDivergence();
+  if (isKnown && !passesUnusedRaise(receiver, message)) return known;
 
   const position = contradictingPosition(receiver, message);
   return position === undefined ? undefined : { term, leader, problem: describeContradiction(position) };
+}
+
+/**
+ * Tests whether a request lies beyond a raise that no write has followed. That snapshot holds nothing of its own, so
+ * the successor's raise may replace it.
+ */
+function passesUnusedRaise({ snapshot, log }: Receiver, message: LeaderRequest): boolean {
+  const index = message.kind === "installSnapshot" ? message.lastLogIndex : message.prevLogIndex;
+  if (snapshot === undefined || index <= snapshot.index || log.lastIndex > snapshot.index + 1) return false;
+  return forksOf(snapshot.checksums ?? []).some(({ through }) => through === snapshot.index);
 }
 
 export function describeContradiction(position: string): string {
