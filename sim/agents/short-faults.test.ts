@@ -103,7 +103,7 @@ test.each([1, 2])("a leader that freezes within its raise follows its successor'
   for (const one of lost) cluster.wipe(one);
   for (const one of cluster.servers) one.start();
 
-  const isRaised = (): boolean => (survivor.core?.consensus.status().lastIndex ?? 0) > recoveryIndexRaise;
+  const isRaised = (): boolean => (survivor.core?.consensus?.status().lastIndex ?? 0) > recoveryIndexRaise;
   cluster.until(() => (isRaised() ? undefined : "there is no raise"), { stepMs: 1 });
   survivor.stall(12_000);
   cluster.pass(30_000);

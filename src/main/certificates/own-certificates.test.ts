@@ -173,7 +173,7 @@ test("the metrics and the log cover the CA, and follow a reload", () => {
   expect(Object.values(days)).toEqual([300, 300, 300]);
   expect(warnings).toEqual([
     "agent TLS CA certificate will expire soon",
-    "TLS peers will refuse this agent's certificate",
+    "TLS peers may refuse this agent's certificate",
   ]);
 });
 

@@ -37,8 +37,9 @@ export class Origins {
 
   /** Removes the property from the seen objects, and from the copies that `find` has met. */
   unmark(): void {
-    for (const { object } of [...this.#marked, ...this.#copies])
+    for (const { object } of [...this.#marked, ...this.#copies]) {
       if (object) Reflect.deleteProperty(object, this.#symbol);
+    }
   }
 }
 
