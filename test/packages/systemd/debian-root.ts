@@ -2,7 +2,10 @@
 import { execFileSync } from "node:child_process";
 import { cachedFolder } from "../cached-folder.ts";
 
-/** Returns the cached directory. The first call takes minutes. */
+/**
+ * Returns the cached directory. The first call takes minutes. The default is Debian 12, so that the unit is tested
+ * with the older systemd that many hosts run.
+ */
 export function debianRoot(
   suite = "bookworm",
   packages = "systemd-sysv,dbus,udev,linux-image-cloud-amd64,sudo,iputils-ping",
