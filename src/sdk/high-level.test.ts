@@ -29,6 +29,13 @@ function intercepted(intercept: (url: string, init: RequestInit) => Response | u
 }
 
 describe("kv", () => {
+  test("a transaction stores bytes and text", async () => {
+    const values = [Uint8Array.of(1, 255), Buffer.of(2, 254), "ß"];
+    await consul.txn(values.map((value, at) => ({ verb: "set", key: `txn/${at}`, value })));
+    const stored = await consul.kv.prefix("txn/").bytes().list();
+    expect([...stored.values()].map((bytes) => bytes.toHex())).toEqual(["01ff", "02fe", "c39f"]);
+  });
+
   test("stores text, JSON and bytes under a prefix", async () => {
     const kv = consul.kv.prefix("formats/");
     await kv.put("text", "blaß");

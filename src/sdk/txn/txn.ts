@@ -64,7 +64,7 @@ function toWire(operation: AnyOperation): object {
   if (verb === "delete-tree" && Key === "") {
     throw new TypeError("txn: an empty prefix would delete every key");
   }
-  const Value = typeof value === "object" ? value : new TextEncoder().encode(String(value)).toBase64();
+  const Value = (typeof value === "object" ? value : new TextEncoder().encode(String(value))).toBase64();
   const TTL = durationParameter(ttlMs === undefined ? undefined : Math.max(1, ttlMs));
   return {
     KV: {
