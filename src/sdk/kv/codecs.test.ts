@@ -242,6 +242,36 @@ test("elements that differ only in nested lists keep their fields, unless the pa
   ).toThrow("also converts");
 });
 
+test("elements that differ only in nested lists change beside a default, but not after a sort by a renamed field", () => {
+  const change = withList((list) => list.slice(1));
+  expect(updated('{"list":[{"list":[2],"extra":"a"},{"list":[1],"extra":"b"}]}', change, withDefault)).toBe(
+    '{"list":[{"list":[1],"extra":"b","n":5}]}',
+  );
+  const sorting = listParser((list) => list.map(({ id = 0, n = 0 }) => ({ n, key: id })).toReversed());
+  const stored = '{"list":[{"id":1,"n":0,"extra":"a"},{"id":2,"n":0,"extra":"b"}]}';
+  expect(() => updated(stored, change, sorting)).toThrow("also converts");
+});
+
+test.each<[string, (members: Members) => unknown]>([
+  ["moves, and its spread takes its place", ({ a, b }) => ({ a: { ...a, n: 3 }, b, former: a })],
+  ["is merged with another", ({ a: one, b: other }) => ({ a: { ...one, ...other } })],
+])("an update is refused if an object with dropped fields %s", (_, change) => {
+  const stored = '{"a":{"n":1,"extra":"a"},"b":{"n":2,"extra":"b"}}';
+  expect(() => updated(stored, withMembers(change), stripping)).toThrow("fields that the parser drops");
+});
+
+test("a copy of a large number is refused, and one of a double is not", () => {
+  const copying: Change = (value) => ({ ...value, n: value.id });
+  expect(() => updated(`{"id":${first}}`, copying)).toThrow("the digits of large numbers");
+  expect(updated('{"id":0.10000000000000001}', copying)).toBe('{"id":0.10000000000000001,"n":0.1}');
+});
+
+test("neither the document nor an object that its name identifies has a mark", () => {
+  const Value = new TextEncoder().encode(`{"extra":1,"db":{"id":${first}}}`);
+  const value = editValue(jsonCodec(stripping), { Key: "k", Value }).value as Members;
+  expect([value, value["db"]!].map((one) => Reflect.ownKeys(one))).toEqual([["db"], ["id"]]);
+});
+
 test("elements with defaults change in place", () => {
   const change = withList((list) => [...list.map((row) => Object.assign(row, { n: 7 })), { id: 3 }]);
   expect(

@@ -2,8 +2,8 @@
  * Links each value of a parser's result to the stored value that it was made from.
  *
  * A parser may sort, filter, add and convert the elements of a list. Positions therefore count only in a list from
- * which it has merely dropped fields. Otherwise an element is linked if it is the same JavaScript object, or if it
- * agrees with exactly one stored element in every field that both have.
+ * which it has merely dropped fields or added defaults. Otherwise an element is linked if it is the same JavaScript
+ * object, or if it agrees with exactly one stored element in every field that both have.
  */
 import { isRounded, walk, type Intern, type JsonNode } from "./json-tree.ts";
 
@@ -19,20 +19,7 @@ export function linkToStored(root: JsonNode, storedRoot: JsonNode, intern: Inter
   const byObject = new Map(walk(storedRoot).map((node) => [node.object, node]));
   byObject.delete(undefined);
 
-  const verdicts = new Map<JsonNode, { readonly stored: JsonNode; readonly isStripped: boolean }>();
-  /** Tests whether `seen` is `stored` without some fields, at any depth. */
-  const isStripped = (seen: JsonNode, stored: JsonNode | undefined): boolean => {
-    if (seen.kind !== stored?.kind) return false;
-    if (seen.kind === "scalar" || seen.text === stored.text) return seen.text === stored.text;
-    const known = verdicts.get(seen);
-    if (known?.stored === stored) return known.isStripped;
-
-    const hasAll = seen.kind === "object" || seen.children.size === stored.children.size;
-    const verdict =
-      hasAll && [...seen.children].every(([name, one]) => isStripped(one, stored.children.get(name)));
-    verdicts.set(seen, { stored, isStripped: verdict });
-    return verdict;
-  };
+  const isStripped = newStripTest();
 
   const link = (seen: JsonNode, place: JsonNode | undefined): void => {
     const stored = byObject.get(seen.object) ?? (place?.kind === seen.kind ? place : undefined);
@@ -65,6 +52,39 @@ export function linkToStored(root: JsonNode, storedRoot: JsonNode, intern: Inter
   };
 
   link(root, storedRoot);
+}
+
+/** Returns a test of whether `seen` is `stored` without some fields and with some defaults, at any depth. */
+function newStripTest(): (seen: JsonNode, stored: JsonNode | undefined) => boolean {
+  const verdicts = new Map<JsonNode, { readonly stored: JsonNode; readonly isStripped: boolean }>();
+  const defaults = new Map<string, string>();
+
+  /** A default has one value. An added field with several may be a renamed one, by which the parser has sorted. */
+  const isDefault = (name: string, { text }: JsonNode): boolean => {
+    if (!defaults.has(name)) defaults.set(name, text);
+    return defaults.get(name) === text;
+  };
+
+  const isStripped = (seen: JsonNode, stored: JsonNode | undefined): boolean => {
+    if (seen.kind !== stored?.kind) return false;
+    if (seen.kind === "scalar" || seen.text === stored.text) return seen.text === stored.text;
+    const known = verdicts.get(seen);
+    if (known?.stored === stored) return known.isStripped;
+
+    const children = [...seen.children];
+    const isAligned =
+      seen.kind === "list"
+        ? children.length === stored.children.size
+        : children.length === 0 || children.some(([name]) => stored.children.has(name));
+    const verdict =
+      isAligned &&
+      children.every(([name, one]) =>
+        stored.children.has(name) ? isStripped(one, stored.children.get(name)) : isDefault(name, one),
+      );
+    verdicts.set(seen, { stored, isStripped: verdict });
+    return verdict;
+  };
+  return isStripped;
 }
 
 function elementsOf(list: JsonNode, intern: Intern): Element[] {

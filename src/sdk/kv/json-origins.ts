@@ -1,48 +1,59 @@
 /**
  * Tells a copy of an object, such as `{ ...user, age }`, from a new object with the same fields.
  *
- * Each object with a part that its reader cannot see gets a property under a symbol. A spread and `Object.assign` copy
- * it, and JSON ignores it.
+ * An object with a part that its reader cannot see gets a property under a symbol of its own. A spread and
+ * `Object.assign` copy it, and JSON ignores it.
  */
 import { isRounded, walk, type JsonNode } from "./json-tree.ts";
 
 export class Origins {
-  readonly #symbol = Symbol("origin");
-  readonly #marked: readonly JsonNode[];
-  readonly #copies: JsonNode[] = [];
+  readonly #marked = new Map<symbol, JsonNode>();
+  /** The marked objects and their known copies. */
+  readonly #holders: JsonNode[] = [];
 
-  /** A frozen object stays unmarked. */
+  /** Marks no object whose place identifies it, and no frozen one. */
   constructor(seen: JsonNode) {
     const nodes = walk(seen);
     const byObject = Map.groupBy(nodes, ({ object }) => object);
-    this.#marked = nodes.filter((node) => hidesPart(node) && byObject.get(node.object)?.length === 1);
-    for (const [at, { object }] of this.#marked.entries()) if (object) Reflect.set(object, this.#symbol, at);
+    for (const parent of nodes) {
+      for (const node of parent.children.values()) {
+        if (node.object === undefined || byObject.get(node.object)?.length !== 1 || !needsMark(node, parent))
+          continue;
+        const mark = Symbol("origin");
+        Reflect.set(node.object, mark, true);
+        this.#marked.set(mark, node);
+        this.#holders.push(node);
+      }
+    }
   }
 
-  /** Returns the seen object of each object in `wanted` that is the only one left of it: itself, or a copy. */
-  find(wanted: JsonNode): Map<JsonNode, JsonNode> {
-    const claims = Map.groupBy(walk(wanted), ({ object }) =>
-      object && Object.hasOwn(object, this.#symbol)
-        ? this.#marked[Number(Reflect.get(object, this.#symbol))]
-        : undefined,
-    );
-    const origins = new Map<JsonNode, JsonNode>();
-    for (const [origin, nodes] of claims) {
-      if (origin === undefined) continue;
-      for (const node of nodes) this.#copies.push(node);
-      if (nodes[0] !== undefined && nodes.length === 1) origins.set(nodes[0], origin);
+  /** Returns the marked objects that each object in `wanted` is, or was copied from. */
+  find(wanted: JsonNode): Map<JsonNode, readonly JsonNode[]> {
+    const origins = new Map<JsonNode, readonly JsonNode[]>();
+    for (const node of walk(wanted)) {
+      const found = this.#marksOf(node).flatMap((mark) => this.#marked.get(mark) ?? []);
+      if (found.length === 0) continue;
+      origins.set(node, found);
+      this.#holders.push(node);
     }
     return origins;
   }
 
-  /** Removes the property from the seen objects, and from the copies that `find` has met. */
+  /** Removes the marks from the seen objects, and from the copies that `find` has met. */
   unmark(): void {
-    for (const { object } of [...this.#marked, ...this.#copies]) {
-      if (object) Reflect.deleteProperty(object, this.#symbol);
+    for (const node of this.#holders) {
+      for (const mark of this.#marksOf(node)) Reflect.deleteProperty(node.object ?? {}, mark);
     }
+  }
+
+  #marksOf({ object }: JsonNode): symbol[] {
+    return object === undefined
+      ? []
+      : Object.getOwnPropertySymbols(object).filter((one) => this.#marked.has(one));
   }
 }
 
-function hidesPart({ kind, dropped = [], stored }: JsonNode): boolean {
-  return kind === "object" && (dropped.length > 0 || stored?.children.values().some(isRounded) === true);
+function needsMark({ kind, dropped = [], stored }: JsonNode, parent: JsonNode): boolean {
+  if (kind !== "object") return false;
+  return dropped.length > 0 || (parent.kind === "list" && stored?.children.values().some(isRounded) === true);
 }

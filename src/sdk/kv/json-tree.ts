@@ -72,9 +72,15 @@ export function walk(node: JsonNode): JsonNode[] {
   return nodes;
 }
 
+/** C's `%.17g` prints a double with this many digits, which read as the same double everywhere. */
+const doubleDigitsMax = 17;
+
 /** Compares significant digits, which a number's notation does not affect. */
 export function isRounded({ kind, source, text }: JsonNode): boolean {
-  const digitsOf = (json: string): string | undefined =>
-    /[1-9](?:\d*[1-9])?/u.exec(json.replace(/[eE].*|\./gu, ""))?.[0];
-  return kind === "scalar" && source !== text && digitsOf(source) !== digitsOf(text);
+  if (kind !== "scalar" || source === text) return false;
+  const [stored, read] = [source, text].map(
+    (json) => /[1-9](?:\d*[1-9])?/u.exec(json.replace(/[eE].*|\./gu, ""))?.[0] ?? "",
+  );
+  const isDouble = source.includes(".") && text !== "null" && (stored?.length ?? 0) <= doubleDigitsMax;
+  return stored !== read && !isDouble;
 }

@@ -13,8 +13,8 @@ interface Versions {
   readonly seen: JsonNode;
   /** The caller's result. */
   readonly wanted: JsonNode;
-  /** The seen objects of which `wanted` has a spread, by that copy. */
-  readonly origins: ReadonlyMap<JsonNode, JsonNode>;
+  /** The seen objects that each object of `wanted` is, or was spread from. */
+  readonly origins: ReadonlyMap<JsonNode, readonly JsonNode[]>;
 }
 
 function refuse(part: string): never {
@@ -27,9 +27,10 @@ function refuse(part: string): never {
 export function keepUnseen(roots: Versions, keeps: (name: string) => boolean): string {
   const before = walk(roots.seen);
   const byObject = Map.groupBy(before, ({ object }) => object);
+  const spreadFrom = soleOrigins(roots.origins);
   const sameObject = (node: JsonNode): JsonNode | undefined => {
     const found = node.object && byObject.get(node.object);
-    return found?.length === 1 ? found[0] : roots.origins.get(node);
+    return found?.length === 1 ? found[0] : spreadFrom.get(node);
   };
   const survivors = new Set(walk(roots.wanted).map(sameObject));
   const hasDropped = ({ dropped = [] }: JsonNode): boolean =>
@@ -41,6 +42,15 @@ export function keepUnseen(roots: Versions, keeps: (name: string) => boolean): s
   const render = (wanted: JsonNode, place: JsonNode | undefined, isOwned: boolean): string => {
     const isRoot = wanted === roots.wanted;
     const own = sameObject(wanted);
+    // Another copy, or the original in a new place, has an equal claim to the dropped fields.
+    if (
+      own === undefined &&
+      place &&
+      hasDropped(place) &&
+      roots.origins.get(wanted)?.includes(place) === true
+    ) {
+      refuse("fields that the parser drops");
+    }
     const seen =
       own ?? (place?.kind === wanted.kind && (isRoot || !survivors.has(place)) ? place : undefined);
     const isEqual = seen?.text === wanted.text;
@@ -53,14 +63,14 @@ export function keepUnseen(roots: Versions, keeps: (name: string) => boolean): s
   };
 
   const renderScalar = (wanted: JsonNode, stored: JsonNode | undefined): string => {
-    if (stored?.text === wanted.source) kept.add(stored);
-    else added.push(wanted);
-    return stored?.text === wanted.source ? stored.source : wanted.source;
+    if (stored?.text === wanted.source) return stored.source;
+    added.push(wanted);
+    return wanted.source;
   };
 
   const renderChildren = (wanted: JsonNode, seen: JsonNode | undefined, isCertain: boolean): string => {
     if (isCertain && seen?.stored !== undefined && isOpaque(seen) && seen.text === wanted.text) {
-      for (const node of [...walk(seen), ...walk(seen.stored)]) kept.add(node);
+      for (const node of walk(seen)) kept.add(node);
       return seen.stored.source;
     }
     const dropped = seen !== undefined && hasDropped(seen) ? seen.dropped : undefined;
@@ -87,10 +97,21 @@ export function keepUnseen(roots: Versions, keeps: (name: string) => boolean): s
     refuse("fields that the parser drops");
   }
   const written = new Set(added.map(({ text }) => text));
-  if (walk(roots.stored).some((node) => !kept.has(node) && written.has(node.text) && isRounded(node))) {
+  if (walk(roots.stored).some((node) => written.has(node.text) && isRounded(node))) {
     refuse("the digits of large numbers");
   }
   return json;
+}
+
+/** Returns the origin of each object that has only one, and is the only one left of it. */
+function soleOrigins(origins: Versions["origins"]): Map<JsonNode, JsonNode> {
+  const claims = Map.groupBy([...origins.values()].flat(), (origin) => origin);
+  const sole = new Map<JsonNode, JsonNode>();
+  for (const [node, [origin, ...others]] of origins) {
+    if (origin !== undefined && others.length === 0 && claims.get(origin)?.length === 1)
+      sole.set(node, origin);
+  }
+  return sole;
 }
 
 /** Returns the names of the fields that the parser has dropped. */
