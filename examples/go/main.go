@@ -50,7 +50,10 @@ func main() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	consul, err := api.NewClient(api.DefaultConfig())
+	config := api.DefaultConfig()
+	// A token from a file may end in a newline.
+	config.Token = strings.TrimSpace(config.Token)
+	consul, err := api.NewClient(config)
 	if err != nil {
 		log.Fatal(err)
 	}

@@ -27,6 +27,8 @@ log = logging.getLogger("shop")
 class Shop:
     def __init__(self, port):
         self.consul = Consul(connections_timeout=5)
+        # A token from a file may end in a newline, whose error would quote it in the log.
+        self.consul.token = (self.consul.token or "").strip()
         self.id = f"shop-{port}"
         self.port = port
         self.state = {}

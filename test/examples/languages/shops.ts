@@ -79,7 +79,8 @@ export class Shops implements Disposable {
     const output = openSync(this.#output, "a");
     const child = spawn("sh", ["-c", `exec ${rowOf(language).start} ${port}`], {
       cwd: join(this.#builds, language),
-      env: { ...process.env, ...javaEnv, CONSUL_HTTP_ADDR: agent.url, CONSUL_HTTP_TOKEN: agent.token },
+      // The token ends in a newline, as one from a file does.
+      env: { ...process.env, ...javaEnv, CONSUL_HTTP_ADDR: agent.url, CONSUL_HTTP_TOKEN: `${agent.token}\n` },
       stdio: ["ignore", output, "pipe"],
     });
     closeSync(output);
