@@ -85,8 +85,8 @@ class Shop:
         """Keeps the instance registered and its check passing until it stops."""
         repeat(self.stopping, 5, self.heartbeat)
         try:
-            self.consul.agent.service.deregister(self.id)
-            self.report("deregistered")
+            if self.consul.agent.service.deregister(self.id):
+                self.report("deregistered")
         except ERRORS as error:
             log.warning(error)
 
