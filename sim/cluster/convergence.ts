@@ -25,6 +25,14 @@ export function leaderOf(servers: readonly SimHost[]): SimHost | undefined {
   return leading.toSorted((a, b) => termOf(b) - termOf(a))[0];
 }
 
+/** Tests whether a voter has given up its silent leader, and its normal timeout has not expired yet. */
+export function isEarlyElection(servers: readonly SimHost[]): boolean {
+  return servers.some(({ core, life }) => {
+    const normalMs = core?.consensus?.status().normalTimeoutAtMs;
+    return normalMs !== undefined && life !== undefined && life.clock.monotonicMs() < normalMs;
+  });
+}
+
 /** Describes who has not yet detected a failed host; `undefined` once all have. */
 export function failureDetectionProblem(gone: SimHost, hosts: readonly SimHost[]): string | undefined {
   const others = hosts.filter((host) => host !== gone);

@@ -2,6 +2,9 @@
 import type { Rng } from "../../src/lib/rng.ts";
 import { readLeaseMs } from "../../src/raft/core/options.ts";
 import type { FaultRecord } from "../histories/history.ts";
+import { drawShortOutageMs, linksOf, shortOutageKinds } from "../histories/short-outages.ts";
+import { pick } from "../agents/scenario.ts";
+import { leaderOf } from "./convergence.ts";
 import type { SimHost } from "./host.ts";
 import type { SimNetwork } from "./network.ts";
 import { healedNetwork, raftTimeouts, type ClusterPlan } from "./plan.ts";
@@ -17,6 +20,8 @@ export interface FaultsDeps {
   readonly plan: ClusterPlan;
   readonly rng: Rng;
   readonly log: (line: string) => void;
+  /** Called at the start of a short outage of the leader. */
+  readonly onShortOutage?: (ms: number) => void;
 }
 
 export class Faults {
@@ -25,6 +30,7 @@ export class Faults {
   readonly #deps: FaultsDeps;
   /** Partition generation, so that an earlier partition's timer does not heal a later one. */
   #cutCount = 0;
+  #shortOutageEndMs = 0;
   #isStopped = false;
   /** End time of the last fault, by host index. */
   readonly #disturbedMs = new Map<number, number>();
@@ -100,6 +106,7 @@ export class Faults {
     if (hits(plan.leaveRate)) this.#leave(one);
     if (hits(plan.transferRate)) this.#transfer();
     if (hits(plan.diskFullRate)) this.#fillDisk(one);
+    if (plan.shortOutageRate !== undefined && hits(plan.shortOutageRate)) this.#interruptLeader();
   }
 
   #disturb(kind: string, host: SimHost, untilMs: number): void {
@@ -119,16 +126,39 @@ export class Faults {
   }
 
   #cut(kind: string, isCut: (fromAside: boolean, toAside: boolean) => boolean): void {
-    const { scheduler, network, hosts, plan, rng } = this.#deps;
+    const { hosts, plan, rng } = this.#deps;
     const aside = new Set(hosts.filter(() => rng.chance(1, 2)));
     if (aside.size === 0 || aside.size === hosts.length) return;
-    const cutMs = 1 + rng.below(plan.cutMs);
+    const links = hosts.flatMap((from) =>
+      hosts
+        .filter((to) => from !== to && isCut(aside.has(from), aside.has(to)))
+        .map((to) => [from, to] as const),
+    );
+    this.#cutLinks(kind, links, 1 + rng.below(plan.cutMs));
+  }
+
+  /** Pauses the leader, or cuts it off from the other servers, and in half of the cases from the client agents too. */
+  #interruptLeader(): void {
+    const { scheduler, hosts, rng, onShortOutage } = this.#deps;
+    const leader = leaderOf(hosts);
+    if (leader === undefined || scheduler.nowMs < this.#shortOutageEndMs) return;
+
+    const kind = pick(rng, shortOutageKinds);
+    const ms = drawShortOutageMs(rng);
+    this.#shortOutageEndMs = scheduler.nowMs + ms;
+    onShortOutage?.(ms);
+    if (kind === "pause") return this.pause(leader, ms);
+
+    const sparesClients = rng.chance(1, 2);
+    const others = hosts.filter((host) => host !== leader && (host.isServer || !sparesClients));
+    this.#cutLinks(`short ${kind}`, linksOf(kind, leader, others), ms);
+  }
+
+  /** Replaces the current partition. */
+  #cutLinks(kind: string, links: readonly (readonly [SimHost, SimHost])[], cutMs: number): void {
+    const { scheduler, network, hosts, plan } = this.#deps;
     network.heal();
-    for (const from of hosts) {
-      for (const to of hosts) {
-        if (from !== to && isCut(aside.has(from), aside.has(to))) network.cut(from.address, to.address);
-      }
-    }
+    for (const [from, to] of links) network.cut(from.address, to.address);
     for (const host of hosts) this.#disturb(kind, host, scheduler.nowMs + cutMs);
     const endMs = scheduler.nowMs + readLeaseMs(raftTimeouts(plan.raftMultiplier)) * leaderLeaseFactor;
     this.#record("partition", hosts, endMs);

@@ -87,7 +87,7 @@ function report(verdicts: readonly ClusterVerdict[], seconds: number): void {
   const sum = (of: (verdict: ClusterVerdict) => number): number =>
     verdicts.reduce((total, verdict) => total + of(verdict), 0);
   const failed = verdicts.filter(({ failure }) => failure !== undefined).length;
-  const tally = (field: "faults" | "damage" | "coordination" | "sessions"): string =>
+  const tally = (field: "faults" | "damage" | "coordination" | "sessions" | "corrections"): string =>
     [...new Set(verdicts.flatMap((one) => Object.keys(one[field])))]
       .toSorted()
       .map((kind) => `${sum((one) => one[field][kind] ?? 0)} ${kind}`)
@@ -99,12 +99,14 @@ function report(verdicts: readonly ClusterVerdict[], seconds: number): void {
     `  ${(sum((one) => one.simulatedMs) / 3_600_000).toFixed(2)} simulated hours, ${sum((one) => one.eventCount)} events, ` +
       `${sum((one) => one.operationCount)} operations judged, ${sum((one) => one.appliedCount)} commands applied, ` +
       `${sum((one) => one.digestCount)} states compared, ${sum((one) => one.leaderCount)} leaderships, ` +
+      `${sum((one) => one.earlyElectionCount)} early elections, ` +
       `${sum((one) => one.backupCount)} backups restored, ` +
       `${sum((one) => one.demotionCount)} demotions, ${sum((one) => one.renewalCount)} lease renewals, ${sum((one) => one.watchCount)} watches answered, ` +
       `${sum((one) => one.transitionCount)} health transitions watched, ` +
       `${sum((one) => one.aclCheckCount)} uses of limited tokens, ${sum((one) => one.leaseReadCount)} reads within a lease, slowest recovery ${Math.max(...verdicts.map(({ healMs }) => healMs))} ms`,
   );
   console.log(`  faults: ${tally("faults")}`);
+  console.log(`  abandoned writes: ${tally("corrections")}`);
   if (tally("coordination") !== "") console.log(`  coordination: ${tally("coordination")}`);
   if (tally("sessions") !== "") console.log(`  sessions: ${tally("sessions")}`);
   if (tally("damage") !== "") console.log(`  damage: ${tally("damage")}`);

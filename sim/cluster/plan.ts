@@ -4,7 +4,7 @@
  * Fault kinds are disabled at random (swarm testing): a little of every fault hides bugs that a lot of one exposes.
  */
 import { defaultSilenceTimeoutMs } from "../../src/config/build/build-cluster.ts";
-import type { Rng } from "../../src/lib/rng.ts";
+import { seededRng, type Rng } from "../../src/lib/rng.ts";
 import { defaultRaftOptions, type RaftOptions } from "../../src/raft/core/options.ts";
 import type { DiskPlan } from "./disk.ts";
 import type { NetworkPlan } from "./network.ts";
@@ -32,6 +32,8 @@ export interface ClusterPlan {
   readonly stallRate: number;
   readonly leaveRate: number;
   readonly transferRate: number;
+  /** Rate of the leader's outages in `../histories/short-outages.ts`. */
+  readonly shortOutageRate?: number;
   /** Maximum downtime after a crash. Small values restart a host before failure detection. */
   readonly downMs: number;
   /** Maximum partition duration. */
@@ -45,7 +47,7 @@ export interface ClusterPlan {
   readonly wallClocks: WallClockPlan;
   readonly network: NetworkPlan;
   readonly disk: DiskPlan;
-  /** Scales Raft's timeouts: 1 s, and 500 ms for the leader lease. */
+  /** Scales Raft's timeouts: 1 s, and 500 ms for the leader lease. See `defaultTiming`. */
   readonly raftMultiplier: number;
   /** Entries since the last snapshot that trigger the next one. */
   readonly snapshotThreshold: number;
@@ -103,6 +105,14 @@ export function drawClusterPlan(seed: number, rng: Rng): ClusterPlan {
   };
 }
 
+/** The `raftMultiplier` that stands for a configuration without one, which alone has early elections. */
+export const defaultTiming = 5;
+
+/** Returns true for half of the seeds. */
+export function drawsDefaultTiming(seed: number): boolean {
+  return seededRng(seed).fork("timing").chance(1, 2);
+}
+
 /** Shortens a plan for the test suite, keeping its fault kinds. */
 export function briefPlan(plan: ClusterPlan): ClusterPlan {
   return {
@@ -120,7 +130,7 @@ export function healedNetwork({ network }: ClusterPlan): NetworkPlan {
   return { ...network, longDelayRate: 0, lossRate: 0, copyRate: 0 };
 }
 
-/** Scales the product's timeouts, from which Raft derives its read lease. 5 stands for the default timing. */
+/** Scales the product's timeouts, from which Raft derives its read lease. */
 export function raftTimeouts(
   multiplier: number,
 ): Pick<
@@ -131,6 +141,6 @@ export function raftTimeouts(
     heartbeatTimeoutMs: defaultRaftOptions.heartbeatTimeoutMs * multiplier,
     electionTimeoutMs: defaultRaftOptions.electionTimeoutMs * multiplier,
     leaderLeaseTimeoutMs: defaultRaftOptions.leaderLeaseTimeoutMs * multiplier,
-    silenceTimeoutMs: multiplier === 5 ? defaultSilenceTimeoutMs : 0,
+    silenceTimeoutMs: multiplier === defaultTiming ? defaultSilenceTimeoutMs : 0,
   };
 }

@@ -30,21 +30,26 @@ const rates = {
 };
 
 test("seeds pass, in brief, under every kind of fault, with and without ACLs", () => {
-  runSeedsUntil([...faultKinds, "load", "election", "ACLs on", "ACLs off"], (seed) => {
-    const verdict = runClusterSeed(seed, {
-      brief: true,
-      mutation: { plan: (plan) => ({ ...plan, ...rates }) },
-    });
-    expect(verdict).toMatchObject({ seed, failure: undefined });
-    const { operationCount, watchCount, appliedCount, digestCount, aclCheckCount } = verdict;
-    return [
-      ...Object.keys(verdict.faults),
-      operationCount > 100 && watchCount > 20 && appliedCount > 100 && digestCount > 2 && "load",
-      verdict.leaderCount > 1 && "election",
-      aclCheckCount > 10 && "ACLs on",
-      aclCheckCount === 0 && "ACLs off",
-    ];
-  });
+  runSeedsUntil(
+    [...faultKinds, "load", "election", "early election", "correction", "ACLs on", "ACLs off"],
+    (seed) => {
+      const verdict = runClusterSeed(seed, {
+        brief: true,
+        mutation: { plan: (plan) => ({ ...plan, ...rates }) },
+      });
+      expect(verdict).toMatchObject({ seed, failure: undefined });
+      const { operationCount, watchCount, appliedCount, digestCount, aclCheckCount } = verdict;
+      return [
+        ...Object.keys(verdict.faults),
+        operationCount > 100 && watchCount > 20 && appliedCount > 100 && digestCount > 2 && "load",
+        verdict.leaderCount > 1 && "election",
+        verdict.earlyElectionCount > 0 && "early election",
+        (verdict.corrections["corrections of a stored write"] ?? 0) > 0 && "correction",
+        aclCheckCount > 10 && "ACLs on",
+        aclCheckCount === 0 && "ACLs off",
+      ];
+    },
+  );
 }, 600_000);
 
 test("a seed replays identically, with or without logging", () => {
@@ -68,7 +73,8 @@ describe("an injected bug is caught", () => {
   test.each(clusterMutations)(
     "$name ($harm)",
     ({ mutation, hasStorageFaults = false, failure = /./u, skippedSeeds = 0 }) => {
-      const options = { brief: true, mutation, hasStorageFaults };
+      // Short timeouts give a seed more elections.
+      const options = { brief: true, mutation, hasStorageFaults, hasDefaultTiming: false };
       runSeedsUntil([failure], (seed) => [runClusterSeed(seed + skippedSeeds, options).failure]);
     },
     600_000,

@@ -11,18 +11,20 @@ import { seededRng, type Rng } from "../../src/lib/rng.ts";
 import type { StateStore } from "../../src/state/store/store.ts";
 import type { Rules } from "../../src/raft/core/rules.ts";
 import { checkHistory } from "../histories/check-history.ts";
+import { Corrections } from "../histories/corrections.ts";
 import { AclClients } from "../histories/acl-clients.ts";
 import { Violation } from "../raft/violation.ts";
 import { BackupScenario } from "./backups.ts";
 import { digestOf } from "./checkers.ts";
-import { leaderOf, convergenceProblem, failureDetectionProblem } from "./convergence.ts";
+import { isEarlyElection, leaderOf, convergenceProblem, failureDetectionProblem } from "./convergence.ts";
+import { correctionWorldOf } from "./corrections.ts";
 import { ExpiryScenario } from "./expiry/scenario.ts";
 import { ExternalWorld } from "./external-world.ts";
 import { Faults } from "./faults.ts";
 import { HealthScenario } from "./health-world.ts";
 import type { SimHost } from "./host.ts";
 import { KvClients } from "./kv-clients.ts";
-import { briefPlan, drawClusterPlan, type ClusterPlan } from "./plan.ts";
+import { briefPlan, defaultTiming, drawClusterPlan, drawsDefaultTiming, type ClusterPlan } from "./plan.ts";
 import { managementSecret } from "./host-config.ts";
 import { simAclWorld } from "./acl-world.ts";
 import { SessionScenario } from "./sessions/scenario.ts";
@@ -55,6 +57,8 @@ export interface ClusterRunOptions {
   readonly brief?: boolean;
   /** Forces ACLs on or off. By default the seed decides. */
   readonly hasAcls?: boolean;
+  /** Forces the default timing on or off. By default the seed decides. */
+  readonly hasDefaultTiming?: boolean;
   /** Runs the scenario of `zones.ts`. */
   readonly hasZones?: boolean;
   /** Runs the scenario of `external-world.ts`. */
@@ -109,12 +113,11 @@ export function runClusterSeed(seed: number, options: ClusterRunOptions = {}): C
   return world.verdict(failure);
 }
 
-function planOf(
-  seed: number,
-  rng: Rng,
-  { brief, hasAcls, hasZones, hasStorageFaults, hasPauses = false, mutation }: ClusterRunOptions,
-): ClusterPlan {
-  const basePlan = drawClusterPlan(seed, rng);
+function planOf(seed: number, rng: Rng, options: ClusterRunOptions): ClusterPlan {
+  const { brief, hasAcls, hasZones, hasStorageFaults, hasPauses = false, mutation } = options;
+  const { hasDefaultTiming = drawsDefaultTiming(seed) } = options;
+  const timing = hasDefaultTiming && { raftMultiplier: defaultTiming, shortOutageRate: 300 };
+  const basePlan = { ...drawClusterPlan(seed, rng), ...timing };
   const withFaults = hasStorageFaults === true ? withStorageFaults(basePlan) : basePlan;
   const drawn = brief === true ? briefPlan(withFaults) : withFaults;
   const requestedPlan = {
@@ -133,6 +136,7 @@ class World {
   readonly #faults: Faults;
   readonly #clients: KvClients;
   readonly #watchers: Watchers;
+  readonly #corrections: Corrections;
   /** Absent if ACLs are disabled. */
   readonly #users: AclClients | undefined;
   #zones: ZoneScenario | undefined;
@@ -149,6 +153,7 @@ class World {
   readonly #doubtedMs = new Map<string, number>();
   #healMs = 0;
   #leaseReadCount = 0;
+  #earlyElectionCount = 0;
 
   constructor(seed: number, options: ClusterRunOptions) {
     this.#seed = seed;
@@ -171,6 +176,8 @@ class World {
       },
     });
     const { scheduler, network, log } = this.#cluster;
+    network.hasTcpBackoff = plan.raftMultiplier === defaultTiming && rng.fork("backoff").chance(3, 4);
+    this.#corrections = new Corrections(correctionWorldOf(this.#cluster));
     this.#faults = new Faults({
       scheduler,
       network,
@@ -178,6 +185,7 @@ class World {
       plan,
       rng: rng.fork("faults"),
       log,
+      onShortOutage: (ms) => this.#abandonWrites(ms),
     });
     this.#clients = new KvClients({
       scheduler,
@@ -209,6 +217,11 @@ class World {
     const starts = rng.fork("starts");
     for (const host of this.#cluster.hosts)
       scheduler.after(starts.below(2_000), undefined, () => host.start());
+  }
+
+  #abandonWrites(ms: number): void {
+    const agents = this.#cluster.hosts.map(({ index }) => index);
+    this.#cluster.spawn(() => this.#corrections.during(agents, () => this.#cluster.sleep(ms)));
   }
 
   #startScenarios(): void {
@@ -284,6 +297,7 @@ class World {
         ? convergenceProblem(this.#cluster.hosts, false)
         : "clients are busy",
     );
+    this.#checkCorrections();
     this.#wait(watchMsMax, () => this.#health?.finish());
     this.#wait(watchMsMax, () => this.#notWatched());
     this.#settleExternal();
@@ -339,6 +353,8 @@ class World {
       appliedCount: this.#cluster.checkers.appliedCount,
       digestCount: this.#cluster.checkers.digestCount,
       leaderCount: this.#cluster.checkers.leaderCount,
+      earlyElectionCount: this.#earlyElectionCount,
+      corrections: this.#corrections.counts,
       pauses: {
         steps: this.#cluster.hosts.reduce((sum, { pauseCount }) => sum + pauseCount, 0),
         treeReads: this.#long?.treeCount ?? 0,
@@ -439,6 +455,7 @@ class World {
   #leadership(host: SimHost, leading: boolean, term: number): void {
     if (!leading) return;
     host.hasLed = true;
+    if (isEarlyElection(this.#cluster.servers)) this.#earlyElectionCount += 1;
     try {
       this.#cluster.checkers.becameLeader(host, term);
     } catch (error) {
@@ -464,6 +481,11 @@ class World {
       this.#plan.hasAcls ? managementSecret : "",
     );
     this.#wait(this.#options.mutation?.healMsMax ?? healMsMax, () => check.problem());
+  }
+
+  #checkCorrections(): void {
+    const violations = this.#cluster.run(() => this.#corrections.judge(0));
+    if (violations.length > 0) throw new Violation(violations.join("\n"));
   }
 
   #checkHistories(): void {

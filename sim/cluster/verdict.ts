@@ -12,6 +12,10 @@ export interface ClusterVerdict {
   readonly appliedCount: number;
   readonly digestCount: number;
   readonly leaderCount: number;
+  /** Elections that a leader's silence has started before the normal timeout. */
+  readonly earlyElectionCount: number;
+  /** See `Corrections.counts`. */
+  readonly corrections: Readonly<Record<string, number>>;
   /** Pauses of long commands, and the reads that found their keys. */
   readonly pauses: { readonly steps: number; readonly treeReads: number };
   readonly demotionCount: number;

@@ -1,9 +1,11 @@
 /** Fault injection. The seed determines the faults, their timing and their duration. */
 import { spawnSync } from "node:child_process";
+import { must } from "../../src/lib/assert.ts";
 import type { Rng } from "../../src/lib/rng.ts";
 import type { EtcdCluster } from "../harness/etcd-server.ts";
 import { namespacesMissing } from "../harness/test-network.ts";
 import { clockLibrary } from "./clocks.ts";
+import type { DefaultTiming } from "./default-timing.ts";
 import { doEtcdFault, etcdFaultNames } from "./etcd-faults.ts";
 import { straceMissing } from "./failed-syncs.ts";
 import { fillAllDisks } from "./full-disks.ts";
@@ -13,7 +15,7 @@ import type { Servers } from "./servers.ts";
 import { isStorageFault, storageFaultNames, type StorageFaults } from "./storage-faults.ts";
 
 /** Names as `--faults` takes them. */
-export const defaultFaultNames = ["kill", "pause", "partition", "disk", "clock"] as const;
+export const defaultFaultNames = ["kill", "pause", "partition", "failover", "disk", "clock"] as const;
 /** These take many seconds each, so they run only on request. */
 export const slowFaultNames = ["restart", "recover", "disks", ...storageFaultNames] as const;
 export const faultNames = [...defaultFaultNames, ...slowFaultNames, ...etcdFaultNames] as const;
@@ -48,6 +50,8 @@ export function faultMissing(name: FaultName, serverCount: number): string | und
       return serverCount < 3 ? "it needs three servers" : undefined;
     case "sync":
       return straceMissing();
+    case "failover":
+      return serverCount < 3 ? "it needs three servers" : namespacesMissing();
     case "partition":
       if (serverCount < 2) return "one server has nobody to be cut off from";
       return namespacesMissing();
@@ -66,6 +70,8 @@ export interface FaultDeps {
   readonly servers: Servers;
   /** Absent with Raft. */
   readonly etcd?: EtcdCluster | undefined;
+  /** The fault `failover` needs it. */
+  readonly timing?: DefaultTiming | undefined;
   readonly storage: StorageFaults;
   readonly recorder: Recorder;
   readonly rng: Rng;
@@ -87,12 +93,12 @@ export async function injectFaults(deps: FaultDeps, isOver: (count: number) => b
     const candidates = await chooseVictims(deps);
     if (name === undefined || (isStorageFault(name) && storage.isBlocked(name))) continue;
     const isForAll = name === "restart" || name === "recover" || name === "disks";
-    if (isForAll && names.some(isStorageFault)) await storage.settle();
+    if ((isForAll || name === "failover") && names.some(isStorageFault)) await storage.settle();
     const victims = isForAll
       ? deps.servers.numbers()
       : candidates.slice(0, victimsMax(name, deps.servers.count));
     const startUs = Math.floor(deps.recorder.nowUs());
-    deps.say(isStorageFault(name) ? name : `${name} of ${victims.join(" and ")}`);
+    deps.say(describe(name, victims));
     await doFault(deps, name, victims);
     count += 1;
     deps.recorder.fault({ name, servers: victims, startUs, endUs: Math.ceil(deps.recorder.nowUs()) });
@@ -104,8 +110,12 @@ type SingleFaultDeps = Omit<FaultDeps, "recorder" | "names">;
 /** Injects one of `defaultFaultNames` at once, and undoes it. */
 export async function injectFault(deps: SingleFaultDeps, name: FaultName): Promise<void> {
   const victims = (await chooseVictims(deps)).slice(0, victimsMax(name, deps.servers.count));
-  deps.say(`${name} of ${victims.join(" and ")}`);
+  deps.say(describe(name, victims));
   await doFault(deps, name, victims);
+}
+
+function describe(name: FaultName, victims: readonly number[]): string {
+  return isStorageFault(name) || name === "failover" ? name : `${name} of ${victims.join(" and ")}`;
 }
 
 /** Often picks the leader, which hurts most. Occasionally picks enough servers to lose quorum, or all. */
@@ -148,6 +158,8 @@ async function doFault(deps: SingleFaultDeps, name: FaultName, victims: readonly
       servers.network.heal();
       return;
     }
+    case "failover":
+      return must(deps.timing, "the servers have the default timing").interruptLeader();
     case "disk": {
       const [victim = 1] = victims;
       servers.fill(victim);

@@ -13,6 +13,8 @@
  * `--agent on` sends part of the KV workload through a client agent.
  * `--consensus etcd` keeps the log in three etcd members, which are killed, paused, partitioned and compacted too.
  * `--backups on` runs snapshot agents too, and checks each backup against the history.
+ * `--timing default` omits `raft_multiplier`, and `--timing fast` sets it to 1. Otherwise the seed chooses. The default
+ * timing adds the fault `failover`: short outages of the leader under abandoned writes, and a pause during a restore.
  * `--faults restart,recover` adds rolling restarts and recoveries.
  * `--faults disks` fills the disks of all servers together.
  * `--storage on` adds the faults `damage`, `live-damage`, `wipe` and `sync`. The last needs strace.
@@ -36,6 +38,7 @@ import { tortureMirrors } from "./mirrors.ts";
 import { tortureAvailability } from "./availability.ts";
 import { etcdFaultNames } from "./etcd-faults.ts";
 import { defaultFaultNames, faultNames, slowFaultNames, type FaultName } from "./faults.ts";
+import { drawsDefaultTiming } from "../../sim/cluster/plan.ts";
 import { parseHistory } from "../../sim/histories/history.ts";
 import { checkHistory, type Verdict } from "../../sim/histories/check-history.ts";
 import { buildJudge, judgeFile, type Verdict as PorcupineVerdict } from "./porcupine/judge.ts";
@@ -66,6 +69,7 @@ interface Options {
   readonly hasStaleReads: boolean;
   readonly hasEtcd: boolean;
   readonly hasBackups: boolean;
+  readonly hasDefaultTiming: boolean;
   readonly faults: readonly FaultName[];
   readonly program: string | undefined;
   readonly otherBuild: string | undefined;
@@ -96,6 +100,7 @@ const flags = [
   "consensus",
   "backups",
   "storage",
+  "timing",
   "faults",
   "program",
   "other-build",
@@ -109,7 +114,7 @@ const separateRuns: Readonly<Record<string, readonly string[]>> = {
   mirrors: timeFlags,
   restores: ["rounds"],
   workers: ["jobs"],
-  porcupine: ["histories", "faults", "stale-reads", "judge"],
+  porcupine: ["histories", "timing", "faults", "stale-reads", "judge"],
 };
 const runFlags = ["seed", "program", "folder"];
 const shownMax = 20;
@@ -126,8 +131,22 @@ function checkSeparateRun(name: string | undefined, given: readonly string[]): v
   if (other !== undefined) throw new Error(`--${other} does not apply to --${name}`);
 }
 
-function parsePorcupineFaults(text = "kill,pause,partition"): readonly FaultName[] {
-  return text.split(",").map((name) => {
+/** The seed chooses, unless an option needs one timing. Another program may lack early elections, as etcd does. */
+function parseTiming(given: ReadonlyMap<string, string>, seed: number): boolean {
+  const needsDefault = given.get("faults")?.split(",").includes("failover") === true;
+  const isDrawn = !given.has("program") && given.get("consensus") !== "etcd" && drawsDefaultTiming(seed);
+  const timing = given.get("timing") ?? (needsDefault || isDrawn ? "default" : "fast");
+
+  if (timing !== "default" && timing !== "fast") throw new Error("--timing is default or fast");
+  if (needsDefault && timing === "fast") throw new Error("the fault failover needs --timing default");
+  return timing === "default";
+}
+
+function parsePorcupineFaults(text: string | undefined, hasDefaultTiming: boolean): readonly FaultName[] {
+  const standard = hasDefaultTiming
+    ? "failover,kill,failover,pause,failover,partition"
+    : "kill,pause,partition";
+  return (text ?? standard).split(",").map((name) => {
     const known = defaultFaultNames.find((one) => one === name);
     if (known === undefined) throw new Error(`--porcupine takes the faults ${defaultFaultNames.join(",")}`);
     return known;
@@ -160,8 +179,11 @@ function parseOptions(argv: readonly string[]): Options {
   if (isOn("zones") && servers < 4) throw new Error("--zones needs at least 4 servers");
   const consensus = given.get("consensus") ?? "raft";
   if (consensus !== "raft" && consensus !== "etcd") throw new Error("--consensus is raft or etcd");
-  const unfit: readonly string[] = consensus === "etcd" ? ["disk", ...slowFaultNames] : etcdFaultNames;
-  const fits = (name: string): boolean => !unfit.includes(name);
+  const seed = number("seed", Math.floor(Math.random() * 1_000_000));
+  const hasDefaultTiming = parseTiming(given, seed);
+  const unfit: readonly string[] =
+    consensus === "etcd" ? ["disk", "failover", ...slowFaultNames] : etcdFaultNames;
+  const fits = (name: string): boolean => !unfit.includes(name) && (hasDefaultTiming || name !== "failover");
   const names = given.get("faults")?.split(",") ?? [...defaultFaultNames, ...etcdFaultNames].filter(fits);
   const faults = [...names, ...(isOn("storage") ? storageFaultNames : [])].map((name) => {
     const known = faultNames.find((one) => one === name);
@@ -174,7 +196,7 @@ function parseOptions(argv: readonly string[]): Options {
   return {
     seconds: given.has("seconds") ? number("seconds", 0) : number("minutes", 1) * 60,
     rounds: number("rounds", isOn("restores") ? 30 : Infinity),
-    seed: number("seed", Math.floor(Math.random() * 1_000_000)),
+    seed,
     servers,
     hasAcls: isOn("acls"),
     hasZones: isOn("zones"),
@@ -192,7 +214,8 @@ function parseOptions(argv: readonly string[]): Options {
     hasStaleReads: isOn("stale-reads"),
     hasEtcd: consensus === "etcd",
     hasBackups: isOn("backups"),
-    faults: isOn("porcupine") ? parsePorcupineFaults(given.get("faults")) : faults,
+    hasDefaultTiming,
+    faults: isOn("porcupine") ? parsePorcupineFaults(given.get("faults"), hasDefaultTiming) : faults,
     program: given.get("program"),
     otherBuild: given.get("other-build"),
     folder: given.get("folder"),
@@ -234,9 +257,12 @@ async function judgeAgain(path: string, { hasPorcupine }: Options): Promise<bool
 }
 
 function describeSize(options: Options): string {
-  if (options.hasPorcupine) return `${options.histories} histories`;
+  const timing = options.hasDefaultTiming ? "default timing" : "raft_multiplier 1";
+  if (options.hasPorcupine) return `${options.histories} histories, ${timing}`;
   if (options.hasRestores) return `${options.rounds} restores`;
-  return options.hasWorkers ? `${options.jobs} jobs` : `${options.servers} servers, ${options.seconds} s`;
+  if (options.hasWorkers) return `${options.jobs} jobs`;
+  const size = `${options.servers} servers, ${options.seconds} s`;
+  return options.hasMirrors || options.hasFederation ? size : `${size}, ${timing}`;
 }
 
 async function main(options: Options): Promise<boolean> {
@@ -269,6 +295,7 @@ async function main(options: Options): Promise<boolean> {
     coordination,
     backups,
     storage,
+    failovers,
     crashes,
     notRecovered,
   } = await torture({
@@ -279,6 +306,8 @@ async function main(options: Options): Promise<boolean> {
   });
   if (notRecovered !== undefined) console.log(`NOT RECOVERED ${notRecovered}`);
   for (const text of crashes.slice(0, shownMax)) console.log(`CRASH ${text}`);
+  for (const text of failovers?.failures.slice(0, shownMax) ?? []) console.log(text);
+  if (failovers !== undefined) console.log(renderCounts(Object.entries(failovers.counts)));
   if (storage !== undefined) console.log(renderCounts(Object.entries(storage)));
   for (const text of permissions.violations.slice(0, shownMax)) console.log(`VIOLATION ${text}`);
   if (options.hasAcls)
@@ -297,6 +326,7 @@ async function main(options: Options): Promise<boolean> {
     notRecovered === undefined &&
     crashes.length === 0 &&
     permissions.violations.length === 0 &&
+    !failovers?.failures.length &&
     !coordination?.violations.length &&
     !health?.violations.length &&
     !backups?.violations.length;

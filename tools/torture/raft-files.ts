@@ -1,9 +1,10 @@
-/** Damages and removes the Raft files in a data directory. */
+/** Searches, damages and removes the Raft files in a data directory. */
 import { readdirSync, rmSync } from "node:fs";
 import { join, relative } from "node:path";
 import type { Rng } from "../../src/lib/rng.ts";
 import { isMissing } from "../../src/runtime/data/missing-file.ts";
 import { damageFile, damageKinds } from "../../src/runtime/raft-store/testing/file-damage.ts";
+import { runCommand } from "../harness/cluster.ts";
 
 /** Hit three times as often as marks, locks and metadata. */
 const dataFile = /(?:manifest|segment-\d+|state\.bin)$/u;
@@ -30,6 +31,12 @@ export function wipe(dataDir: string, isComplete: boolean): string {
   const names = isComplete ? readdirSync(dataDir).filter((name) => name !== "node-id") : ["raft"];
   for (const name of names) rmSync(join(dataDir, name), { recursive: true });
   return isComplete ? "removed all but node-id" : "removed raft";
+}
+
+/** Tests whether a log in one of the data directories holds this text. */
+export async function hasStored(dataDirs: readonly string[], text: string): Promise<boolean> {
+  const logs = dataDirs.map((dataDir) => join(dataDir, "raft", "log"));
+  return (await runCommand("grep", ["-rqsF", text, ...logs], { LC_ALL: "C" })).code === 0;
 }
 
 function listFiles(folder: string): readonly string[] {

@@ -5,6 +5,7 @@ import { seededRng } from "../../src/lib/rng.ts";
 import { loopbackNetwork, namespaceNetwork, type TestNetwork } from "../harness/test-network.ts";
 import { ExternalServices, monitorSettings } from "./external-services.ts";
 import { etcdFlags, etcdMemberCount, startMembers } from "./etcd-faults.ts";
+import { DefaultTiming } from "./default-timing.ts";
 import { findDisagreement } from "./agreement.ts";
 import { startBackups, type BackupVerdict } from "./backups.ts";
 import { injectFaults, faultMissing, type FaultName } from "./faults.ts";
@@ -46,6 +47,8 @@ export interface RunOptions {
   readonly hasEtcd?: boolean;
   /** Runs the snapshot agents of `backups.ts`. */
   readonly hasBackups?: boolean;
+  /** Omits `raft_multiplier`, as the fault `failover` requires. */
+  readonly hasDefaultTiming: boolean;
   readonly faults: readonly FaultName[];
   /** Another executable that accepts Consul's command line. */
   readonly program: string | undefined;
@@ -69,6 +72,10 @@ export interface RunOutcome {
   readonly backups: BackupVerdict | undefined;
   /** Present with storage faults: their number, and that of detections and repairs. */
   readonly storage: Readonly<Record<string, number>> | undefined;
+  /** Present with the fault `failover`. */
+  readonly failovers:
+    | { readonly failures: readonly string[]; readonly counts: Readonly<Record<string, number>> }
+    | undefined;
   /** See `Servers.crashes`. */
   readonly crashes: readonly string[];
   /** Reason why the servers did not recover after the faults; `undefined` if they did. */
@@ -77,7 +84,7 @@ export interface RunOutcome {
 
 /** Runs the test and records its history. Rejects if the servers fail to start. */
 export async function torture(options: RunOptions): Promise<RunOutcome> {
-  const { seed, say, program = "proconsul" } = options;
+  const { seed, say, signal, program = "proconsul" } = options;
   const names = availableFaults(options);
   mkdirSync(options.folder, { recursive: true });
   const path = join(options.folder, "history.jsonl");
@@ -93,6 +100,7 @@ export async function torture(options: RunOptions): Promise<RunOutcome> {
   const run = { kind: "run", seed, servers: options.servers, faults: names, program } as const;
   using recorder = new Recorder(path, run, operationTimeoutMs);
   const rng = seededRng(seed);
+  const timing = names.includes("failover") ? await startTiming(servers, options) : undefined;
 
   const workload = startWorkload({
     recorder,
@@ -113,44 +121,52 @@ export async function torture(options: RunOptions): Promise<RunOutcome> {
   try {
     await backups?.awaitNext();
     const untilMs = performance.now() + options.seconds * 1_000;
-    await injectFaults({ servers, etcd, storage, recorder, rng: rng.fork("faults"), names, say }, (count) => {
-      return options.signal.aborted || performance.now() >= untilMs || count >= options.rounds;
-    });
+    await injectFaults(
+      { servers, etcd, timing, storage, recorder, rng: rng.fork("faults"), names, say },
+      (count) => {
+        return signal.aborted || performance.now() >= untilMs || count >= options.rounds;
+      },
+    );
 
     // Ctrl-C reaches the servers too, so none would recover.
-    if (!options.signal.aborted && names.some(isStorageFault)) await storage.settle();
-    if (!options.signal.aborted) await servers.ready();
-    if (!options.signal.aborted) await external?.verify(say);
-    if (!options.signal.aborted) await backups?.awaitNext();
+    if (!signal.aborted && names.some(isStorageFault)) await storage.settle();
+    if (!signal.aborted) await servers.ready();
+    if (!signal.aborted) await external?.verify(say);
+    if (!signal.aborted) await backups?.awaitNext();
   } catch (error) {
     notRecovered = String(error);
   } finally {
     await Promise.all([workload.stop(), users?.stop(), flapping?.stop()]);
-    if (!options.signal.aborted)
-      await contenders?.stop().catch((error: unknown) => (notRecovered ??= String(error)));
+    if (!signal.aborted) await contenders?.stop().catch((error: unknown) => (notRecovered ??= String(error)));
   }
 
   // Another program may lack the check.
-  if (!options.signal.aborted && options.program === undefined)
-    notRecovered ??= await findDisagreement(servers);
-  if (options.signal.aborted) say("ended early: no last look at the keys");
+  if (!signal.aborted && options.program === undefined) notRecovered ??= await findDisagreement(servers);
+  if (signal.aborted) say("ended early: no last look at the keys");
   else if (notRecovered === undefined) await readAllKeys(servers, recorder);
   else await servers.keepState(options.folder);
+  const failures = signal.aborted || notRecovered !== undefined ? [] : await timing?.finish();
   servers.keepOutput(options.folder);
 
   const { operations, faults } = recorder;
-  const permissions = { violations: users?.judge(faults) ?? [], useCount: users?.useCount ?? 0 };
   return {
     history: { run, operations, faults },
     path,
-    rights: permissions,
+    rights: { violations: users?.judge(faults) ?? [], useCount: users?.useCount ?? 0 },
     health: flapping && judgeHealth(flapping.record),
-    coordination: options.signal.aborted ? undefined : contenders && judgeCoordination(contenders.record),
+    coordination: signal.aborted ? undefined : contenders && judgeCoordination(contenders.record),
     backups: await backups?.judge(operations),
     storage: names.some(isStorageFault) ? storage.counts() : undefined,
-    crashes: options.signal.aborted ? [] : servers.crashes(),
+    failovers: timing && { failures: failures ?? [], counts: timing.counts },
+    crashes: signal.aborted ? [] : servers.crashes(),
     notRecovered,
   };
+}
+
+function startTiming(servers: Servers, options: RunOptions): Promise<DefaultTiming> {
+  const { seed, say, hasClientAgent } = options;
+  const clientAgents = hasClientAgent === true ? [hostCountOf(options)] : [];
+  return DefaultTiming.start({ servers, clientAgents, rng: seededRng(seed).fork("failovers"), say });
 }
 
 function availableFaults({ faults, servers, say }: RunOptions): readonly FaultName[] {
@@ -168,7 +184,7 @@ function hostCountOf({ servers, hasEtcd, hasClientAgent }: RunOptions): number {
 
 function openNetwork(options: RunOptions, faults: readonly FaultName[]): TestNetwork {
   const hostCount = hostCountOf(options);
-  const isCut = faults.some((name) => name.endsWith("partition"));
+  const isCut = faults.some((name) => name.endsWith("partition") || name === "failover");
   return isCut ? namespaceNetwork(hostCount) : loopbackNetwork(hostCount);
 }
 
@@ -187,6 +203,7 @@ function createServers(options: RunOptions, { names, network, etcd }: Runtime): 
     otherBuild: options.otherBuild,
     hasAcls: options.hasAcls,
     hasZones: options.hasZones === true,
+    hasDefaultTiming: options.hasDefaultTiming,
     settings: [
       ...(options.hasLeases === true ? [monitorSettings(network)] : []),
       ...(names.some(isStorageFault) ? [storageSettings] : []),

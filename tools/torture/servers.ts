@@ -34,6 +34,8 @@ export interface ServersOptions {
   readonly hasAcls: boolean;
   /** Spreads the servers over three redundancy zones, and makes the last one a read replica. */
   readonly hasZones: boolean;
+  /** Omits `raft_multiplier`, which is otherwise 1. */
+  readonly hasDefaultTiming?: boolean;
   /** Further settings of every server, in HCL. */
   readonly settings: readonly string[];
   /** Returns the flags of a server whose log is in etcd. Absent with Raft. */
@@ -108,8 +110,7 @@ export class Servers implements AsyncDisposable {
         ...(this.#options.engineFlags?.(number) ?? []),
         ...others.map((one) => `-retry-join=${this.network.address(one)}`),
         "-retry-interval=1s",
-        // Elections in about a second and a half, so that a fault sees a few of them.
-        "-hcl=performance { raft_multiplier = 1 }",
+        ...(this.#options.hasDefaultTiming === true ? [] : ["-hcl=performance { raft_multiplier = 1 }"]),
         ...this.#options.settings.map((text) => `-hcl=${text}`),
         // Odd servers use HTTP threads for every connection. Another program may not know the key.
         ...(number % 2 === 1 && this.#options.program === undefined

@@ -16,6 +16,8 @@ const words = [
   "4",
   "--minutes",
   "5",
+  "--timing",
+  "fast",
   "--faults",
   storageFaultNames.join(),
 ];

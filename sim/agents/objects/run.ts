@@ -6,10 +6,19 @@ import { intentionEndpoints } from "../../../src/server/mesh/config/intention.ts
 import { intentionGet } from "../../../src/wire/rpc/intention-methods.ts";
 import { managementSecret } from "../../cluster/host-config.ts";
 import { leaderOf } from "../../cluster/convergence.ts";
+import { correctionWorldOf } from "../../cluster/corrections.ts";
+import { defaultTiming } from "../../cluster/plan.ts";
 import type { SimHost } from "../../cluster/host.ts";
 import { countResults, ObjectClients } from "../../histories/objects/clients.ts";
-import { faults, runRound, type FaultName, type FaultWorld } from "../../histories/objects/faults.ts";
+import {
+  earlyElectionFaults,
+  faults,
+  runRound,
+  type FaultName,
+  type FaultWorld,
+} from "../../histories/objects/faults.ts";
 import { kinds } from "../../histories/objects/kinds.ts";
+import { ShortOutages } from "../../histories/short-outages.ts";
 import { Violation } from "../../raft/violation.ts";
 import { SimCluster } from "../cluster.ts";
 import { http } from "../http.ts";
@@ -36,13 +45,15 @@ export function runObjectSeed(seed: number, { log, fault, roundCount = 3 }: Obje
     copyRate: 0,
   };
   const disk = { syncMs: pick(rng, [1, 3, 10]), slowSyncRate: 0, lies: false, servesDamage: false };
-  const raftMultiplier = pick(rng, chosen.startsWith("pauses-") ? [5] : [1, 5]);
+  const needsDefault = chosen.startsWith("pauses-") || earlyElectionFaults.includes(chosen);
+  const raftMultiplier = pick(rng, needsDefault ? [defaultTiming] : [1, defaultTiming]);
   const cluster = new SimCluster({
     seed,
     log,
     plan: { serverCount: 3, hasAcls: true, stepMs: 0, network, disk, raftMultiplier },
     config: { autopilot: { cleanup_dead_servers: false } },
   });
+  cluster.network.hasTcpBackoff = chosen === "outages-of-leader" && rng.chance(3, 4);
   const world = worldOf(cluster);
   const clients = new ObjectClients(world, kinds);
   using _writes = withoutCa(intentionApply);
@@ -68,6 +79,14 @@ export function runObjectSeed(seed: number, { log, fault, roundCount = 3 }: Obje
       const found = new Set(anomalies.map(({ name, history }) => `${name} (${history.kind})`));
       throw new Violation(`${chosen}: ${[...found].join(", ")}\n${first.excerpt}`);
     }
+
+    const [problem = world.outages.findCoverageGap()] = cluster.run(() => world.outages.corrections.judge(0));
+    counts = { ...counts, ...world.outages.counts };
+    if (problem !== undefined) throw new Violation(`${chosen}: ${problem}`);
+    // After a single short outage, the deposed leader returns these writes too.
+    const { lateCount } = world.outages.corrections;
+    if (lateCount > 0)
+      throw new Violation(`${chosen}: a late arrival has undone its correction, ${lateCount} times`);
   };
   return verdictOf(seed, { run, counts: () => counts });
 }
@@ -88,8 +107,25 @@ function worldOf(cluster: SimCluster): FaultWorld {
   const until = async (holds: () => boolean): Promise<void> => {
     while (!holds()) await cluster.sleep(1);
   };
+  const faulting = {
+    pause: (server: number) => host(server).stall(pauseMsMax),
+    resume: (server: number) => host(server).stall(0),
+    cut: (from: number, to: number) => cluster.network.cut(host(from).address, host(to).address),
+    heal: () => cluster.network.heal(),
+  };
+  const logs = new EventTarget();
+  for (const one of cluster.servers)
+    one.setup = {
+      ...one.setup,
+      onLog: ({ message }) => logs.dispatchEvent(new Event(`${one.index} ${message}`)),
+    };
+
   let eventCount = 0;
   return {
+    ...faulting,
+    outages: new ShortOutages({ ...correctionWorldOf(cluster), ...faulting }),
+    logs: (server, text) =>
+      new Promise((resolve) => logs.addEventListener(`${server} ${text}`, () => resolve(), { once: true })),
     agentCount: cluster.hosts.length,
     rng: cluster.rng.fork("clients"),
     // The fraction keeps the order of the events within a millisecond.
@@ -101,10 +137,6 @@ function worldOf(cluster: SimCluster): FaultWorld {
       return must(leaderOf(servers.map(host)), "it has just been found").index;
     },
     idOf: (server) => host(server).id,
-    pause: (server) => host(server).stall(pauseMsMax),
-    resume: (server) => host(server).stall(0),
-    cut: (from, to) => cluster.network.cut(host(from).address, host(to).address),
-    heal: () => cluster.network.heal(),
     save: async (server) => {
       const parts: Uint8Array[] = [];
       await http(host(server), "GET /v1/snapshot", {

@@ -1,5 +1,6 @@
 /** The faults of the object workload, for simulated and real clusters of three servers. */
 import { seededRng } from "../../../src/lib/rng.ts";
+import { drawShortOutageMs, shortOutageKinds, type ShortOutages } from "../short-outages.ts";
 import type { ObjectClients, ObjectWorld } from "./clients.ts";
 import { leaseKinds, type Send } from "./kinds.ts";
 import type { Step } from "./model.ts";
@@ -17,6 +18,9 @@ export interface FaultWorld extends ObjectWorld {
   heal(): void;
   /** Saves a snapshot, and returns a function that restores it. */
   save(server: number): Promise<() => Promise<void>>;
+  /** Resolves once the server has logged this message again. */
+  logs(server: number, text: string): Promise<void>;
+  readonly outages: ShortOutages;
   stop(server: number, how: "kill" | "gracefully"): Promise<void>;
   start(server: number): Promise<void>;
 }
@@ -29,6 +33,8 @@ interface Scene {
 }
 
 const servers = [0, 1, 2];
+/** Bounds TCP's backoff after a short outage. */
+const retransmissionMs = 4_000;
 
 function isolate({ world, leader, others }: Scene): void {
   for (const one of others) {
@@ -126,6 +132,25 @@ async function muteBriefly(scene: Scene, writeMs: number): Promise<void> {
   for (const { subject } of objects) if (subject.removal !== undefined) await send(...subject.removal);
 }
 
+/** Restores a backup that lacks the last writes. `during` starts with the restore. */
+async function restoreBackup(
+  { world, clients, leader, others }: Scene,
+  during?: () => Promise<void>,
+): Promise<void> {
+  const restore = await world.save(leader);
+  const savedUs = world.nowUs();
+  await clients.writeAll(leader);
+  await clients.settle();
+
+  const startUs = world.nowUs();
+  const writing = async (): Promise<void> =>
+    world.rng.chance(1, 2) ? clients.writeAll(others[0]) : undefined;
+  const [, endUs] = await Promise.all([during?.(), restore().then(() => world.nowUs()), writing()]);
+  await clients.writeAll(others[1]);
+  await clients.settle();
+  clients.rewind(savedUs, { startUs, endUs });
+}
+
 export const faults = {
   none: ({ world }) => world.sleep(500),
   kill: (scene) => restart(scene, "kill"),
@@ -146,19 +171,7 @@ export const faults = {
   transfer: async (scene) => {
     await Promise.all([transfer(scene), overtake(scene)]);
   },
-  restore: async ({ world, clients, leader, others }) => {
-    const restore = await world.save(leader);
-    const savedUs = world.nowUs();
-    await clients.writeAll(leader);
-    await clients.settle();
-    const startUs = world.nowUs();
-    const restoring = restore().then(() => world.nowUs());
-    if (world.rng.chance(1, 2)) await clients.writeAll(others[0]);
-    const endUs = await restoring;
-    await clients.writeAll(others[1]);
-    await clients.settle();
-    clients.rewind(savedUs, { startUs, endUs });
-  },
+  restore: (scene) => restoreBackup(scene),
   /** The former leader hears nothing of the election. */
   "unheard-transfer": async (scene) => {
     const { world, leader, others } = scene;
@@ -206,9 +219,34 @@ export const faults = {
     const writeMs = await timeWrites(scene);
     for (let left = 3; left > 0; left -= 1) await muteBriefly(scene, writeMs);
   },
+  /** Each kind of short outage, under writes at the leader and at a follower. */
+  "outages-of-leader": async ({ world, clients }) => {
+    for (let left = shortOutageKinds.length; left > 0; left -= 1) {
+      const leader = await world.leaderAmong(servers);
+      const followers = servers.filter((one) => one !== leader);
+      await Promise.all([
+        world.outages.inject({ leader, followers, clientAgents: [servers.length] }),
+        clients.writeWithin(servers[world.rng.below(servers.length)] as number, 1_500),
+      ]);
+      // A delayed write must arrive before the next outage can elect its server again.
+      await Promise.all([clients.settle(), world.sleep(retransmissionMs)]);
+    }
+  },
+  /** The leader pauses when only it has the backup. A successor would leave it diverged. */
+  "paused-restore": (scene) =>
+    restoreBackup(scene, async () => {
+      const { world, leader } = scene;
+      await world.logs(leader, "restored user snapshot");
+      world.pause(leader);
+      await world.sleep(drawShortOutageMs(world.rng));
+      world.resume(leader);
+    }),
 } satisfies Record<string, (scene: Scene) => Promise<void>>;
 
 export type FaultName = keyof typeof faults;
+
+/** These test early elections, which need Raft without a `raft_multiplier`. */
+export const earlyElectionFaults: readonly FaultName[] = ["outages-of-leader", "paused-restore"];
 
 /** Runs racing writes, and then one fault. Some need an idle log, such as a transfer, and are therefore quiet. */
 export async function runRound(world: FaultWorld, clients: ObjectClients, fault: FaultName): Promise<void> {

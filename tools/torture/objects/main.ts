@@ -5,33 +5,53 @@
  *
  * It needs root and iptables, and must run in a network namespace of its own, whose rules it replaces. It exits with 1
  * after an anomaly, if an agent ends by itself, or if a kind has had no acknowledged write.
+ *
+ * `--multiplier N` sets `raft_multiplier`, and `--multiplier default` omits it. Otherwise odd seeds omit it,
+ * and even ones and those with etcd set 1.
  */
 import { spawn, spawnSync, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, openSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { Agent, request } from "node:http";
 import { networkInterfaces, tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { countResults, ObjectClients } from "../../../sim/histories/objects/clients.ts";
-import { faults, runRound, type FaultName, type FaultWorld } from "../../../sim/histories/objects/faults.ts";
+import {
+  earlyElectionFaults,
+  faults,
+  runRound,
+  type FaultName,
+  type FaultWorld,
+} from "../../../sim/histories/objects/faults.ts";
 import { kinds, type Reply } from "../../../sim/histories/objects/kinds.ts";
 import type { ObjectHistory } from "../../../sim/histories/objects/model.ts";
+import { ShortOutages } from "../../../sim/histories/short-outages.ts";
 import { seededRng } from "../../../src/lib/rng.ts";
+import { hasStored } from "../raft-files.ts";
 
 const { values: options } = parseArgs({
   options: {
     program: { type: "string", default: "bin/proconsul" },
     etcd: { type: "string" },
-    faults: { type: "string", default: Object.keys(faults).join() },
+    faults: { type: "string" },
     kinds: { type: "string" },
     seconds: { type: "string", default: "120" },
-    multiplier: { type: "string", default: "1" },
+    multiplier: { type: "string" },
     seed: { type: "string", default: "1" },
   },
 });
 if (Object.keys(networkInterfaces()).join() !== "lo") throw new Error("run this in a new network namespace");
+
+const multiplier = options.multiplier ?? (Number(options.seed) % 2 === 1 && !options.etcd ? "default" : "1");
+const electsEarly = multiplier === "default" && options.etcd === undefined;
+const fits = (name: FaultName): boolean => electsEarly || !earlyElectionFaults.includes(name);
+const names =
+  (options.faults?.split(",") as FaultName[] | undefined) ??
+  (Object.keys(faults) as FaultName[]).filter(fits);
+if (!names.every(fits))
+  throw new Error(`${earlyElectionFaults.join(" and ")} need Raft with the default timing`);
 
 const folder = mkdtempSync(join(tmpdir(), "objects-"));
 const secret = "5ec2e700-0000-4000-8000-000000000001";
@@ -74,7 +94,7 @@ async function start(agent: number): Promise<void> {
     disable_update_check: true,
     connect: { enabled: true },
     limits: { http_max_conns_per_client: 0, rpc_max_conns_per_client: 0 },
-    performance: options.multiplier === "default" ? {} : { raft_multiplier: Number(options.multiplier) },
+    performance: multiplier === "default" ? {} : { raft_multiplier: Number(multiplier) },
     acl: { enabled: true, default_policy: "deny", tokens: { initial_management: secret, agent: secret } },
     ...(agent < 3 && { ...server, ...(options.etcd === undefined ? { bootstrap_expect: 3 } : etcd) }),
   };
@@ -122,7 +142,50 @@ function drop(match: string): void {
   queueMicrotask(flush);
 }
 
+const faulting = {
+  pause: (server: number) => void processes.get(server)?.kill("SIGSTOP"),
+  resume: (server: number) => (flush(), void processes.get(server)?.kill("SIGCONT")),
+  cut: (from: number, to: number) => drop(`-s ${address(from)} -d ${address(to)}`),
+  heal: () => {
+    rules = [];
+    setRules();
+  },
+};
+
+const outages = new ShortOutages({
+  ...faulting,
+  rng: seededRng(Number(options.seed)).fork("outages"),
+  sleep: (ms) => sleep(ms),
+  hasStored: (text) =>
+    hasStored(
+      [0, 1, 2].map((server) => join(folder, `${server}`)),
+      text,
+    ),
+  request: async (agent, { method, path, body }, timeoutMs) => {
+    flush();
+    const reply = await send(agent, `${method} ${path}`, { body, timeoutMs });
+    return reply.status === 0 && /abort|timed out/u.test(reply.text) ? undefined : reply;
+  },
+});
+
+async function logs(server: number, message: string): Promise<void> {
+  const path = join(folder, `${server}.log`);
+  const { size } = statSync(path);
+  for (const endMs = Date.now() + 60_000; Date.now() < endMs; await sleep(1))
+    if (readFileSync(path).includes(message, size)) return;
+  throw new Error(`server ${server} has not logged "${message}" after 60 s`);
+}
+
+/** Makes a snapshot's transfer long enough for a pause to precede its end. */
+async function addBallast(server: number): Promise<void> {
+  for (let number = 0; number < 16; number += 1)
+    await send(server, `PUT /v1/kv/ballast/${number}`, { body: "x".repeat(400_000) });
+}
+
 const world: FaultWorld = {
+  ...faulting,
+  outages,
+  logs,
   agentCount: agents.length,
   rng: seededRng(Number(options.seed)),
   nowUs: () => Math.round(performance.now() * 1000),
@@ -138,14 +201,7 @@ const world: FaultWorld = {
     throw new Error("no leader after 60 s");
   },
   idOf,
-  pause: (server) => void processes.get(server)?.kill("SIGSTOP"),
-  resume: (server) => (flush(), void processes.get(server)?.kill("SIGCONT")),
-  cut: (from, to) => drop(`-s ${address(from)} -d ${address(to)}`),
   cutFromLog: (server) => drop(`-d ${logAddress(server)}`),
-  heal: () => {
-    rules = [];
-    setRules();
-  },
   save: async (server) => {
     const url = `http://${address(server)}:8500/v1/snapshot`;
     const headers = { "X-Consul-Token": secret };
@@ -167,8 +223,14 @@ const world: FaultWorld = {
 async function awaitHealth(): Promise<void> {
   for (const endMs = Date.now() + 90_000; Date.now() < endMs; await sleep(200)) {
     const reads = await Promise.all(agents.map((one) => send(one, "GET /v1/acl/policies?consistent")));
+    // A diverged server forwards those reads, but is not ready.
+    const readiness = await Promise.all([0, 1, 2].map((one) => send(one, "GET /v1/agent/ready")));
     const { text } = await send(0, "GET /v1/operator/raft/configuration");
-    if (reads.every(({ status }) => status === 200) && text.match(/"Voter":true/gu)?.length === 3) return;
+    if (
+      [...reads, ...readiness].every(({ status }) => status === 200) &&
+      text.match(/"Voter":true/gu)?.length === 3
+    )
+      return;
   }
   throw new Error("the cluster is not healthy after 90 s");
 }
@@ -184,14 +246,15 @@ await awaitHealth();
 const selected = kinds.filter(({ name }) => options.kinds?.split(",").includes(name) ?? true);
 const clients = new ObjectClients(world, selected);
 await clients.setUp();
-const names = options.faults.split(",") as FaultName[];
 const faultOf = new Map<object, FaultName>();
 const endMs = Date.now() + 1000 * Number(options.seconds);
 let roundCount = 0;
 for (; Date.now() < endMs || roundCount < names.length; roundCount += 1) {
   const fault = names[roundCount % names.length] as FaultName;
   const known = clients.histories.length;
+  if (fault === "paused-restore") await addBallast(0);
   await runRound(world, clients, fault);
+  if (fault === "paused-restore") await send(0, "DELETE /v1/kv/ballast/?recurse");
   for (const history of clients.histories.slice(known)) faultOf.set(history, fault);
   await awaitHealth();
 }
@@ -213,4 +276,8 @@ const isWritten = ({ operations }: ObjectHistory): boolean =>
 const written = new Set(clients.histories.filter(isWritten).map(({ kind }) => kind));
 const unwritten = selected.filter(({ name }) => !written.has(name));
 for (const { name } of unwritten) console.log(`no acknowledged write of the kind "${name}"`);
-process.exit(anomalies.length + unwritten.length > 0 ? 1 : 0);
+
+const problems = [await outages.corrections.judge(0), outages.findCoverageGap() ?? []].flat();
+console.log(outages.counts);
+for (const text of problems) console.log(text);
+process.exit(anomalies.length + unwritten.length + problems.length > 0 ? 1 : 0);
