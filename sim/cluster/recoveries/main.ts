@@ -1,8 +1,9 @@
 /**
- * `npm run sim -- recoveries [interrupted | sequences] [--seed N] [--count K] [--log]` runs K seeds, from N on. Each
- * interrupts a recovery, and runs a sequence of recoveries. A word selects one of the two.
+ * `npm run sim -- recoveries [interrupted | sequences | losses] [--seed N] [--count K] [--log]` runs K seeds, from N
+ * on. Each interrupts a recovery, runs a sequence of recoveries, and recovers from a loss. A word selects one of these.
  */
 import { parseSeedOptions, type SeedOptions } from "../seed-options.ts";
+import { runLossSeed } from "./losses/run.ts";
 import { cells, runRecoverySeed } from "./run.ts";
 import { renderTotals, renderVerdict } from "./sequences/report.ts";
 import { runSequenceSeed } from "./sequences/run.ts";
@@ -10,12 +11,34 @@ import { allSteps } from "./steps.ts";
 
 /** Runs the command and returns the exit code. */
 export function runRecoveries(args: readonly string[]): number {
-  const parts = { interrupted: runInterruptions, sequences: runSequences };
+  const parts = { interrupted: runInterruptions, sequences: runSequences, losses: runLosses };
   const selected = Object.entries(parts).find(([name]) => name === args[0]);
-  const options = parseSeedOptions("recoveries [interrupted | sequences]", args.slice(selected ? 1 : 0));
+  const options = parseSeedOptions(
+    "recoveries [interrupted | sequences | losses]",
+    args.slice(selected ? 1 : 0),
+  );
   if (options === undefined) return 2;
 
   return Math.max(...(selected ? [selected[1]] : Object.values(parts)).map((run) => run(options)));
+}
+
+function runLosses(options: SeedOptions): number {
+  const verdicts = options.seeds.map((seed) => {
+    const verdict = runLossSeed(seed, options);
+    if (verdict.failure !== undefined)
+      console.log(`FAILED seed ${seed}, ${verdict.name}: ${verdict.failure}`);
+    return verdict;
+  });
+
+  printCounts(verdicts.flatMap(({ name, events }) => events.map((event) => `${name}, ${event}`)));
+  const failedCount = verdicts.filter(({ failure }) => failure !== undefined).length;
+  console.log(`losses: ${verdicts.length} seeds, ${failedCount} failed`);
+  return Math.sign(failedCount);
+}
+
+function printCounts(events: readonly string[]): void {
+  for (const event of new Set(events.toSorted()))
+    console.log(`  ${event}: ${events.filter((one) => one === event).length}`);
 }
 
 function runSequences(options: SeedOptions): number {
@@ -43,9 +66,7 @@ function runInterruptions(options: SeedOptions): number {
   const hit = verdicts.flatMap((one) => one.hit);
   for (const step of allSteps)
     console.log(`  interrupted at ${step}: ${hit.filter((cell) => cell.endsWith(`/${step}`)).length}`);
-  const events = verdicts.flatMap((one) => one.events).toSorted();
-  for (const event of new Set(events))
-    console.log(`  ${event}: ${events.filter((one) => one === event).length}`);
+  printCounts(verdicts.flatMap((one) => one.events));
 
   const failedCount = verdicts.filter(({ failure }) => failure !== undefined).length;
   const cellCount = cells.filter(({ name }) => hit.includes(name)).length;

@@ -41,6 +41,12 @@ export function recoverByHand(world: RecoveryWorld, steps: readonly Step[]): voi
   recoverFrom(world, steps, { survivors: world.some(1 + world.rng.below(2)), isByHand: true });
 }
 
+/** Keeps all servers, so that the followers could replace the leader that raises the index. */
+export function recoverAllByHand(world: RecoveryWorld, steps: readonly Step[]): void {
+  for (const host of world.hosts) host.crash(false);
+  recoverFrom(world, steps, { survivors: world.hosts, isByHand: true });
+}
+
 function recoverFrom(
   world: RecoveryWorld,
   steps: readonly Step[],

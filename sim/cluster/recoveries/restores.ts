@@ -49,6 +49,10 @@ export function restoreForeignBackup(world: RecoveryWorld, steps: readonly Step[
   restore(world, steps, { keys: [], backup, options: rng.chance(1, 2) ? {} : { raiseIndexBy: 0 } });
 }
 
+export function restoreAnyBackup(world: RecoveryWorld, steps: readonly Step[]): void {
+  pick(world.rng, [restoreOwnBackup, raiseIndex, restoreForeignBackup])(world, steps);
+}
+
 function restore(world: RecoveryWorld, steps: readonly Step[], { backup, keys, options }: Restore): void {
   const { acknowledged, ledger, rng } = world;
   // Only the restore can remove this key, which no backup has.

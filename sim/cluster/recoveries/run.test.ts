@@ -27,6 +27,9 @@ test("every recovery and every step is interrupted, and no write is lost", () =>
   const seen = [
     ...runUntil("foreign-backup/snapshot-dropping", dropStep),
     ...runUntil("index-raise/backup-stored", "remedy"),
+    ...runUntil("own-backup/backup-decoding", "early election"),
+    ...runUntil("paused-restore/snapshot-sending", "paused-restore"),
+    ...runUntil("paused-raise/snapshot-sending", "paused-raise"),
   ];
   const parts = (): string[] => seen.flatMap((cell) => cell.split("/"));
 
@@ -63,5 +66,7 @@ test.each([
   },
 ])("finds a server that $bug", ({ rules, cell, failure }) => {
   const raftRules = { ...defaultRules, ...rules };
-  runSeedsUntil([failure], (turn) => [runRecoverySeed(seedOf(cell, turn), { raftRules }).failure]);
+  runSeedsUntil([failure], (turn) => [
+    runRecoverySeed(seedOf(cell, turn), { raftRules, hasDefaultTiming: false }).failure,
+  ]);
 });

@@ -2,10 +2,20 @@
 import { must } from "../../../src/lib/assert.ts";
 import { Violation } from "../../raft/violation.ts";
 import { pick } from "../../agents/scenario.ts";
-import { catchUp, recoverByHand, recoverByPlan, repairDamaged, repairWiped, rewriteLog } from "./repairs.ts";
-import { raiseIndex, restoreForeignBackup, restoreOwnBackup } from "./restores.ts";
+import { drawsDefaultTiming } from "../plan.ts";
+import {
+  catchUp,
+  recoverAllByHand,
+  recoverByHand,
+  recoverByPlan,
+  repairDamaged,
+  repairWiped,
+  rewriteLog,
+} from "./repairs.ts";
+import { raiseIndex, restoreAnyBackup, restoreForeignBackup, restoreOwnBackup } from "./restores.ts";
 import {
   dropStep,
+  exposedSteps,
   peersSteps,
   repairSteps,
   restoreSteps,
@@ -18,6 +28,8 @@ import { RecoveryWorld, type RecoveryOptions } from "./world.ts";
 interface Recovery {
   readonly name: string;
   readonly steps: readonly Step[];
+  /** Only pauses the leader briefly, with the default timing. No server may diverge. */
+  readonly isBrief?: boolean;
   readonly play: (world: RecoveryWorld, steps: readonly Step[]) => void;
 }
 
@@ -35,6 +47,8 @@ const recoveries: readonly Recovery[] = [
   { name: "damaged-running", play: rewriteLog, steps: rewriteSteps },
   { name: "peers-by-plan", play: recoverByPlan, steps: [...peersSteps, ...transferSteps] },
   { name: "peers-by-hand", play: recoverByHand, steps: peersSteps },
+  { name: "paused-restore", play: restoreAnyBackup, steps: exposedSteps, isBrief: true },
+  { name: "paused-raise", play: recoverAllByHand, steps: exposedSteps, isBrief: true },
 ];
 
 /** Each recovery with each of its steps. Consecutive seeds take them in turn. */
@@ -52,7 +66,12 @@ export interface RecoveryVerdict {
 
 export function runRecoverySeed(seed: number, options: RecoveryOptions = {}): RecoveryVerdict {
   const { name, recovery, step } = must(cells.at(seed % cells.length), "each seed has a cell");
-  const world = new RecoveryWorld(seed, options);
+  const { isBrief = false } = recovery;
+  const world = new RecoveryWorld(seed, {
+    hasDefaultTiming: isBrief || drawsDefaultTiming(seed),
+    ...options,
+  });
+  world.interruptions.isBrief = isBrief;
   const further = Array.from({ length: pick(world.rng, [0, 0, 1, 2]) }, () =>
     pick(world.rng, recovery.steps),
   );

@@ -21,6 +21,14 @@ export const transferSteps = [
   "snapshot-acknowledged",
 ] as const;
 
+/** Steps at which a leader has stored a state that its followers lack. */
+export const exposedSteps = [
+  "backup-stored",
+  "backup-log-restarted",
+  "snapshot-sending",
+  "snapshot-storing",
+] as const;
+
 /** Steps of a server that has started with empty stores. */
 export const repairSteps = ["repair-beginning", "repair-begun", "repair-ending", "repair-ended"] as const;
 

@@ -9,10 +9,10 @@ import { keysOf } from "../../quorum/recovery.ts";
 import { healMsMax, QuorumWorld } from "../../quorum/world.ts";
 import { Violation } from "../../raft/violation.ts";
 import { digestOf } from "../checkers.ts";
-import { convergenceProblem } from "../convergence.ts";
+import { convergenceProblem, isEarlyElection } from "../convergence.ts";
 import { Faults } from "../faults.ts";
 import type { SimHost } from "../host.ts";
-import { drawClusterPlan } from "../plan.ts";
+import { defaultTiming, drawClusterPlan } from "../plan.ts";
 import { Interruptions } from "./interruptions.ts";
 import { Ledger } from "./ledger.ts";
 import { withProbes } from "./probes.ts";
@@ -20,6 +20,7 @@ import { serverToEmpty } from "./remedy.ts";
 import { dropStep, type Step } from "./steps.ts";
 
 const contradictionText = /our committed log has another term/u;
+const earlyElection = "early election";
 const stepMs = 50;
 const diagnosisIntervalMs = 4_000;
 /** The random faults end after this time, even if they have kept the recovery from its step. */
@@ -28,6 +29,8 @@ const faultsMsMax = 8_000;
 export interface RecoveryOptions {
   /** An injected bug. */
   readonly raftRules?: Rules;
+  /** Omits `raft_multiplier`, which is otherwise 1. */
+  readonly hasDefaultTiming?: boolean;
   readonly log?: ((line: string) => void) | undefined;
 }
 
@@ -40,8 +43,9 @@ export class RecoveryWorld extends QuorumWorld {
   #faults: Faults | undefined;
   #findings: readonly QuorumFinding[] = [];
 
-  constructor(seed: number, { log, raftRules }: RecoveryOptions) {
+  constructor(seed: number, { log, raftRules, hasDefaultTiming = false }: RecoveryOptions) {
     super(seed, log, {
+      planned: hasDefaultTiming ? { raftMultiplier: defaultTiming } : {},
       raftRules,
       serverHost: (host, plain) =>
         withProbes(plain, {
@@ -58,6 +62,8 @@ export class RecoveryWorld extends QuorumWorld {
     for (let leftMs = ms; leftMs > 0; leftMs -= stepMs) {
       super.pass(Math.min(leftMs, stepMs));
       for (const host of this.hosts) this.ledger.checkRetained(host);
+      if (!this.events.includes(earlyElection) && isEarlyElection(this.hosts))
+        this.events.push(earlyElection);
     }
   }
 
@@ -71,8 +77,11 @@ export class RecoveryWorld extends QuorumWorld {
         .map(({ address }) => `${address}:8300`);
   }
 
-  /** Starts the random faults and the operator, and arms the interruptions. */
+  /** Starts the random faults and the operator, and arms the interruptions. Brief ones must do without both. */
   disturb(steps: readonly Step[]): void {
+    // A second pause would add to the first.
+    if (this.interruptions.isBrief) return this.interruptions.arm(steps.slice(0, 1));
+
     const { scheduler, network, hosts, log } = this;
     // After a leave, the voters could shrink to the one server that has lost its data.
     const plan = { ...drawClusterPlan(this.#seed, this.rng.fork("plan")), leaveRate: 0 };
@@ -87,7 +96,7 @@ export class RecoveryWorld extends QuorumWorld {
   /** Lets the interruptions play out, ends the faults, and waits for one state. Returns its keys. */
   finish(): ReadonlySet<string> {
     const { scheduler, interruptions } = this;
-    const endMs = scheduler.nowMs + faultsMsMax;
+    const endMs = scheduler.nowMs + faultsMsMax * Math.min(2, this.plan.raftMultiplier);
     while (scheduler.nowMs < (interruptions.hit.length === 0 ? endMs : interruptions.untilMs + 1_000))
       this.pass(stepMs);
 
@@ -104,8 +113,9 @@ export class RecoveryWorld extends QuorumWorld {
   }
 
   protected override hostFailed(host: SimHost, error: unknown): void {
-    // Only a restore entitles a server to reject its leader.
-    if (this.ledger.restoredAt !== undefined && contradictionText.test(String(error))) return;
+    // Only a restore that has lost its leader entitles a server to reject the next.
+    const mayDiverge = this.ledger.restoredAt !== undefined && !this.interruptions.isBrief;
+    if (mayDiverge && contradictionText.test(String(error))) return;
 
     // A recovery by `peers.json` exits on a full disk, and is started again.
     const isFull = error instanceof StorageError && error.reason === "full";

@@ -6,6 +6,7 @@ import { keysOf } from "../../../quorum/recovery.ts";
 import { Violation } from "../../../raft/violation.ts";
 import { leaderOf } from "../../convergence.ts";
 import type { SimHost } from "../../host.ts";
+import { drawsDefaultTiming } from "../../plan.ts";
 import { actions, playInterlude, type Action } from "./actions.ts";
 import { isPeerOf, Observer } from "./observer.ts";
 import { SequenceWorld, type SequenceOptions } from "./world.ts";
@@ -49,7 +50,11 @@ export interface SequenceVerdict {
 
 export function runSequenceSeed(seed: number, options: Partial<SequenceOptions> = {}): SequenceVerdict {
   const rng = seededRng(seed).fork("sequence");
-  const drawn = { serverCount: pick(rng, [3, 3, 5]), hasAcls: rng.chance(1, 2) };
+  const drawn = {
+    serverCount: pick(rng, [3, 3, 5]),
+    hasAcls: rng.chance(1, 2),
+    hasDefaultTiming: drawsDefaultTiming(seed),
+  };
   const script = drawActions(rng).map((name) => [name, actions[name]] as const);
   return runSequence(seed, script, { ...drawn, ...options });
 }
@@ -84,8 +89,9 @@ export function runSequence(seed: number, script: Script, options: SequenceOptio
   }
   for (const host of world.hosts) host.crash(false);
 
+  const timing = options.hasDefaultTiming === true ? ", default timing" : "";
   const verdict = {
-    title: `${options.serverCount} servers${options.hasAcls ? " with ACLs" : ""}, ${played.join(" ")}`,
+    title: `${options.serverCount} servers${options.hasAcls ? " with ACLs" : ""}${timing}, ${played.join(" ")}`,
     hasContradiction: observer.hasSeenContradiction,
     silentMs: observer.silence.longestMs,
     falseHealthMs: observer.falseHealth.longestMs,

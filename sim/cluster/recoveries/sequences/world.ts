@@ -6,7 +6,7 @@ import { QuorumWorld } from "../../../quorum/world.ts";
 import { leaderOf } from "../../convergence.ts";
 import { managementSecret } from "../../host-config.ts";
 import type { SimHost } from "../../host.ts";
-import type { ClusterPlan } from "../../plan.ts";
+import { defaultTiming, type ClusterPlan } from "../../plan.ts";
 import type { StoredData } from "../../stored-data.ts";
 import { withAcknowledgementProbe } from "./acknowledgements.ts";
 
@@ -16,6 +16,8 @@ const serviceMsMax = 20_000;
 export interface SequenceOptions {
   readonly serverCount: number;
   readonly hasAcls: boolean;
+  /** Omits `raft_multiplier`, which is otherwise 1. */
+  readonly hasDefaultTiming?: boolean;
   /** An injected bug. */
   readonly raftRules?: Rules | undefined;
   readonly log?: ((line: string) => void) | undefined;
@@ -36,8 +38,12 @@ export class SequenceWorld extends QuorumWorld {
   /** Earlier images of the servers' disks. */
   readonly images: { readonly host: SimHost; readonly data: StoredData }[] = [];
 
-  constructor(seed: number, { serverCount, hasAcls, raftRules, log }: SequenceOptions) {
-    const planned: Partial<ClusterPlan> = { serverCount, hasAcls };
+  constructor(seed: number, { serverCount, hasAcls, hasDefaultTiming, raftRules, log }: SequenceOptions) {
+    const planned: Partial<ClusterPlan> = {
+      serverCount,
+      hasAcls,
+      raftMultiplier: hasDefaultTiming === true ? defaultTiming : 1,
+    };
     super(seed, log, {
       planned,
       raftRules,
