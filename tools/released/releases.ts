@@ -7,7 +7,8 @@ export const lastRelease: Release = {
   failures: [
     {
       suite: "test/listeners/limits",
-      reason: "the refusal of a dot segment named neither the key nor the setting, which now follow its text",
+      reason:
+        "The refusal of a dot segment named neither the key nor the setting, which now follow its text.",
       tests: {
         "keys with dot segments cannot be written, but can be read and deleted": "reject_kv_path_traversal",
       },

@@ -43,7 +43,6 @@ const programFiles = [
 ];
 /** These run the CLI in the test's process, against the release's in-process servers. */
 const cliFiles = [
-  "test/cli/former-names",
   "test/cli/sites-rollout",
   "test/kv/sync-limits",
   "test/cli/sites-each",

@@ -141,7 +141,7 @@ test("a rollback check suspends shared entries, for any leader and despite a clo
   const opened = await open();
   const { store, clock } = opened.world;
   await opened.json("GET operator/rollback?to=consul");
-  await opened.json("GET operator/rollback?to=1.0.0-rc.5");
+  await opened.json("GET operator/rollback?to=1.0.0-rc.6");
 
   const outcome = await opened.json(opened.shared);
   expect(outcome).toHaveProperty("Next");
