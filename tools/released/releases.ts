@@ -3,8 +3,16 @@ import type { Release } from "./verdict.ts";
 
 export const lastRelease: Release = {
   commit: "27299f661",
-  tests: 1001,
+  tests: 1008,
   failures: [
+    {
+      suite: "test/cli/json-output",
+      reason: "A cluster could go back to 1.0.0-rc.4, which is two releases behind.",
+      tests: {
+        "operator rollback check -to=1.0.0-rc.4 prints JSON, with no secret that its text hides":
+          "Unknown release",
+      },
+    },
     {
       suite: "test/listeners/limits",
       reason:
