@@ -17,8 +17,13 @@ export class Origins {
     const byObject = Map.groupBy(nodes, ({ object }) => object);
     for (const parent of nodes) {
       for (const node of parent.children.values()) {
-        if (node.object === undefined || byObject.get(node.object)?.length !== 1 || !needsMark(node, parent))
+        if (
+          node.object === undefined ||
+          byObject.get(node.object)?.length !== 1 ||
+          !needsMark(node, parent)
+        ) {
           continue;
+        }
         const mark = Symbol("origin");
         Reflect.set(node.object, mark, true);
         this.#marked.set(mark, node);

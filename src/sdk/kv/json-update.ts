@@ -108,8 +108,9 @@ function soleOrigins(origins: Versions["origins"]): Map<JsonNode, JsonNode> {
   const claims = Map.groupBy([...origins.values()].flat(), (origin) => origin);
   const sole = new Map<JsonNode, JsonNode>();
   for (const [node, [origin, ...others]] of origins) {
-    if (origin !== undefined && others.length === 0 && claims.get(origin)?.length === 1)
+    if (origin !== undefined && others.length === 0 && claims.get(origin)?.length === 1) {
       sole.set(node, origin);
+    }
   }
   return sole;
 }
