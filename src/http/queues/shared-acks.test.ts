@@ -140,11 +140,15 @@ test("beside a server below level 16, only the first item is handled", async () 
 test("a rollback check suspends shared entries, for any leader and despite a clock that is behind", async () => {
   const opened = await open();
   const { store, clock } = opened.world;
+  await opened.json("GET operator/rollback?to=1.0.0-rc.5");
+  expect(isPlannedBelow(store, 16, clock.wallMs())).toBe(false);
+
   await opened.json("GET operator/rollback?to=consul");
   await opened.json("GET operator/rollback?to=1.0.0-rc.6");
 
   const outcome = await opened.json(opened.shared);
-  expect(outcome).toHaveProperty("Next");
+  // Consul lacks the claim within an acknowledgement, too.
+  expect(outcome).not.toHaveProperty("Next");
   await expectOnlyFirst(opened, outcome);
   const offsetsMs = [-700_000, -60_000, 60_000, 700_000];
   const planned = offsetsMs.map((offsetMs) => isPlannedBelow(store, 16, clock.wallMs() + offsetMs));
