@@ -42,10 +42,10 @@ async function lastSurvivors(scene: Scene, spared: readonly string[] = []): Prom
 function interrupted(
   signal: NodeJS.Signals,
   words: readonly string[],
-  exits: { ours: number; consul: unknown },
+  exits: { ours: number | NodeJS.Signals; consul: unknown },
 ): Row {
   return {
-    name: `${signal} ends the whole job of ${words[0]}, which exits with ${exits.ours}`,
+    name: `${signal} ends the whole job of ${words[0]}, which ends with ${exits.ours}`,
     observe: async (scene) => {
       const command = scene.start(program, ...words, writeJob(scene));
       await jobRuns(scene);
@@ -60,8 +60,8 @@ function interrupted(
 const eitherCode: unknown = expect.any(Number);
 
 export const childRows: readonly Row[] = [
-  interrupted("SIGTERM", ["lock", "-child-exit-code", "term"], { ours: 2, consul: eitherCode }),
-  interrupted("SIGHUP", ["lock", "-child-exit-code", "hup"], { ours: 2, consul: "SIGHUP" }),
+  interrupted("SIGTERM", ["lock", "-child-exit-code", "term"], { ours: "SIGTERM", consul: eitherCode }),
+  interrupted("SIGHUP", ["lock", "-child-exit-code", "hup"], { ours: "SIGHUP", consul: "SIGHUP" }),
   interrupted("SIGQUIT", ["lock", "-child-exit-code", "quit"], { ours: 2, consul: 2 }),
   interrupted("SIGTERM", ["watch", "-type=nodes"], { ours: 1, consul: eitherCode }),
   interrupted("SIGHUP", ["watch", "-type=nodes"], { ours: 1, consul: "SIGHUP" }),
