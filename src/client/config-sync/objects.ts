@@ -22,6 +22,7 @@ import { toRecord, type JsonRecord } from "../json/shape.ts";
 import { entryKinds, policyKind, withoutDefaultTenancy } from "../sites/content.ts";
 import { without, withoutDerived } from "../snapshot/fields.ts";
 import { objectKinds } from "../snapshot/restore-kinds.ts";
+import { markKey, splitMark, withMark } from "./mark.ts";
 
 export { policyKind };
 export const roleKind = "acl-role";
@@ -64,19 +65,11 @@ export function keyOf({ kind, name }: Pick<SyncObject, "kind" | "name">): string
   return `${kind} ${name.toLowerCase()}`;
 }
 
-const markKey = "managed-by";
-const markSuffix = /(?:^| )\[managed-by: ([^\s\]]+)\]$/u;
-
 /** Returns the request body with the owner's mark. A query has no field for one. */
 export function markedBody({ kind, body }: SyncObject, owner: string): JsonRecord {
   if (kind === queryKind) return body;
   if (!isAclKind(kind)) return { ...body, Meta: { ...toRecord(body["Meta"] ?? {}), [markKey]: owner } };
-  const parts = [textAt(body, "Description"), `[${markKey}: ${owner}]`];
-  return { ...body, Description: parts.filter((part) => part !== "").join(" ") };
-}
-
-function splitMark(description: string): { readonly Description: string; readonly owner: string } {
-  return { Description: description.replace(markSuffix, ""), owner: markSuffix.exec(description)?.[1] ?? "" };
+  return { ...body, Description: withMark(textAt(body, "Description"), owner) };
 }
 
 /** Decodes hand-written JSON or HCL. Throws `DecodeError`, also for an unknown field. */
