@@ -312,6 +312,10 @@ describe("checks", () => {
     await parts.clock.pass(61_000);
     expect(parts.agent.state.service("web")).toBeUndefined();
     expect(parts.catalog.services.has("web")).toBe(false);
+    expect(parts.catalog.calls.find(({ name }) => name === "Catalog.Deregister")?.request).toMatchObject({
+      ServiceID: "web",
+      Cause: "critical",
+    });
     await parts.agent.stop();
   });
 

@@ -277,3 +277,19 @@ test("node metadata that changes during the node's RPC is sent too", async () =>
   expect(catalog.node?.Meta?.["rack"]).toBe("b");
   await agent.stop();
 });
+
+test("the removal of a service that only the catalog has names its cause, and a requested one none", async () => {
+  const catalog = new FakeCatalog();
+  catalog.services.set("stray", NodeService.make({ ID: "stray", Service: "stray" }));
+  const { agent } = testAgent({ catalog });
+  await agent.start();
+  agent.state.putService(NodeService.make({ ID: "web", Service: "web" }), { token: "", fromConfig: false });
+  await agent.synced();
+  agent.state.removeService("web");
+  await agent.synced();
+  expect(catalog.calls.filter(({ name }) => name === "Catalog.Deregister")).toMatchObject([
+    { request: { ServiceID: "stray", Cause: "unowned" } },
+    { request: { ServiceID: "web", Cause: undefined } },
+  ]);
+  await agent.stop();
+});

@@ -6,6 +6,7 @@ import { catalogDeregister } from "../wire/rpc/methods.ts";
 import { inNamespace } from "../wire/rpc/namespaces.ts";
 import { DeregisterRequest } from "../wire/structs/catalog.ts";
 import { splitQualifiedId } from "../domain/qualified-name.ts";
+import type { AgentCause } from "../domain/removal-causes.ts";
 
 interface Removal {
   readonly node: { readonly datacenter: string; readonly nodeName: string };
@@ -14,6 +15,7 @@ interface Removal {
   /** The token of the request that removed the row, if any. */
   readonly removalToken: string | undefined;
   readonly agentToken: string;
+  readonly cause: AgentCause | undefined;
 }
 
 /**
@@ -27,6 +29,7 @@ export async function deregisterRow(rpc: Rpc, removal: Removal): Promise<void> {
     Datacenter: node.datacenter,
     Node: node.nodeName,
     Token,
+    Cause: removal.cause,
     [field]: id,
   });
   try {

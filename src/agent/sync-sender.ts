@@ -194,6 +194,7 @@ export class SyncSender {
             field: kind === "service" ? "ServiceID" : "CheckID",
             localId: id,
             removalToken: row.removalToken,
+            cause: kind === "service" && row.value === undefined ? "unowned" : row.removalCause,
             agentToken: tokens.agent,
           }),
         );

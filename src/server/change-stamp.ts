@@ -5,6 +5,7 @@ import type { Caller, ServerContext } from "./context.ts";
 import { kvHistoryLog } from "../state/kv/tables.ts";
 import type { Scope } from "../state/store/scope.ts";
 import { features } from "../wire/gossip/features.ts";
+import type { maintenanceCause, RemovalCause } from "../domain/removal-causes.ts";
 
 /** Reports whether the history must be discarded, and logs that it will be. */
 export function announceDiscard(server: ServerContext, scope: Scope): boolean {
@@ -18,15 +19,20 @@ export function announceDiscard(server: ServerContext, scope: Scope): boolean {
   return true;
 }
 
+interface Origin {
+  readonly caller?: { readonly authorizer: Caller["authorizer"] | undefined };
+  readonly cause?: RemovalCause | typeof maintenanceCause | undefined;
+}
+
 /** Without an authorizer, the leader itself is the author. Older servers ignore the stamp of a catalog command. */
 export function changeStamp(
   server: Pick<ServerContext, "clock" | "expiryClock">,
-  { caller }: { readonly caller?: { readonly authorizer: Caller["authorizer"] | undefined } } = {},
+  { caller, cause = "" }: Origin = {},
 ): ChangeStamp {
   const accessor = caller?.authorizer?.accessor ?? "";
   return {
     Time: server.expiryClock.nowMs(server.clock),
     AccessorID: accessor === serverTokenKey ? "" : accessor,
-    Cause: "",
+    Cause: cause,
   };
 }

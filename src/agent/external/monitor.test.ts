@@ -162,6 +162,7 @@ test("a check that moves to another service does not pass on its time as critica
   expect(getService(world.store, "x", "db")).toBeDefined();
   await world.clock.pass(10_000);
   expect(getService(world.store, "x", "db")).toBeUndefined();
+  expect(await world.get("activity?search=delete")).toMatchObject([{ Name: "db", Cause: "critical" }]);
 });
 
 test("a limit without a unit deregisters after a minute", async () => {

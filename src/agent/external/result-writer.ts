@@ -6,6 +6,7 @@ import { txnApply } from "../../wire/rpc/methods.ts";
 import { TxnRequest, type TxnOp, type TxnResponse } from "../../wire/txn/structs.ts";
 import type { CheckTask } from "./check-task.ts";
 import { requestFields, type MonitorDeps } from "./deps.ts";
+import type { AgentCause } from "../../domain/removal-causes.ts";
 
 /** Checks per transaction. */
 const batchMax = 64;
@@ -40,7 +41,9 @@ export class ResultWriter {
   async #send(batch: readonly Write[], fence: TxnOp): Promise<readonly Write[]> {
     const { rpc, log, metrics } = this.#deps;
     const Ops = [...batch.flatMap(({ ops }) => ops), fence];
-    const reply = await rpc.call(txnApply, TxnRequest.make({ ...requestFields(this.#deps), Ops }));
+    const hasRemoval = Ops.some(({ Node, Service }) => Node !== null || Service !== null);
+    const Cause: AgentCause | undefined = hasRemoval ? "critical" : undefined;
+    const reply = await rpc.call(txnApply, TxnRequest.make({ ...requestFields(this.#deps), Ops, Cause }));
     const errors = reply.Errors ?? [];
     if (errors.length === 0) {
       metrics.count("external_checks.written", batch.length);

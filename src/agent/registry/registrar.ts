@@ -467,7 +467,7 @@ export class Registrar {
       this.#background("failed to reap", () => {
         for (const id of this.#writer.overdueServices()) {
           log.info("deregistering a service whose health has been critical for too long", { service: id });
-          this.#writer.removeService(id);
+          this.#writer.removeService(id, undefined, "critical");
         }
       });
     });

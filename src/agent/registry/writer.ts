@@ -30,6 +30,7 @@ import { sidecarId } from "./sidecar.ts";
 import type { Origin } from "./local-state.ts";
 import { TtlFiles } from "./ttl-files.ts";
 import { type QualifiedId, splitQualifiedId } from "../../domain/qualified-name.ts";
+import type { AgentCause } from "../../domain/removal-causes.ts";
 
 export interface WriterDeps extends RunnerTableDeps {
   readonly files: AgentFiles;
@@ -204,13 +205,13 @@ export class Writer {
   }
 
   /** Removes a service with its checks and its sidecar. `token` is the caller's, if there is one. */
-  removeService(serviceId: string, token?: string): void {
+  removeService(serviceId: string, token?: string, cause?: AgentCause): void {
     const { state, defaults } = this.#deps;
     for (const id of this.withSidecar(serviceId)) {
       defaults.forget(id);
       this.#definitions.delete(id);
       this.#registeredAtMs.delete(serviceKey(id));
-      state.removeService(id, token);
+      state.removeService(id, token, cause);
       this.removeServiceFile(id);
       for (const check of state.checksOf(id, false)) this.removeCheck(localCheckId(check), token);
     }

@@ -31,7 +31,7 @@ const flags = {
 export const activityCommand = defineCommand({
   usage: "activity [options] [WORD...]",
   about: `Lists what changed, newest first: health, keys, config entries, service instances, drains, weights,
-nodes and leaders.
+maintenance, nodes and leaders. An automatic removal has its reason.
 
     $ {program} activity -since=15m
     $ {program} activity -kind=key -kind=config payments

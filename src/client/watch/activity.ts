@@ -20,6 +20,7 @@ const toEvent = pickOf(wireReads.ActivityEvent, {
   CheckID: true,
   ConfigKind: true,
   From: true,
+  Cause: true,
   Output: true,
   Fields: true,
   AccessorID: true,

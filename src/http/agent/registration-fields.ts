@@ -7,7 +7,12 @@ import { HttpError, type RoutedRequest } from "../types.ts";
 import type { Codec, Infer, JsonValue } from "../../wire/schema/codec.ts";
 import { str } from "../../wire/schema/scalars.ts";
 import { fromJsonValue } from "../../wire/schema/struct.ts";
-import { DeregisterRequest, HealthCheck, RegisterRequest } from "../../wire/structs/catalog.ts";
+import {
+  DeregisterRequest,
+  deregistrationMembers,
+  HealthCheck,
+  RegisterRequest,
+} from "../../wire/structs/catalog.ts";
 import { CoordinateUpdateRequest } from "../../wire/structs/operator.ts";
 import { NodeService, addressingFields, traitFields } from "../../wire/definitions/service.ts";
 import { assertKnownFields, type KnownFields } from "../known-fields.ts";
@@ -50,7 +55,7 @@ function parsePeerName(json: JsonValue): string {
 
 /** Parses a deregistration request. Throws `DecodeError`. */
 export async function parseDeregistration(request: RoutedRequest): Promise<Addressed<DeregisterRequest>> {
-  const names = [...DeregisterRequest.fieldNames, "PeerName", "Address"];
+  const names = [...Object.keys(deregistrationMembers), "PeerName", "Address"];
   return takeNamespace(request, parseJson(await request.body())).map((json) => ({
     ...decode(DeregisterRequest, json, { names }),
     PeerName: parsePeerName(json),

@@ -40,6 +40,10 @@ test("renewals write nothing, and an abandoned lease turns critical and goes wit
   expect(world.lastIndex).toBe(lastIndex + 1);
   await clock.pass(1_000);
   expect(world.nodeNames).toEqual([]);
+  expect(await world.get("activity?search=delete")).toMatchObject([
+    { Kind: "node", Cause: "unused" },
+    { Kind: "service", Cause: "expired" },
+  ]);
   expect(await world.put("lease/renew/n/web")).toBe('404 Unknown lease "n/web": register the service again');
 });
 

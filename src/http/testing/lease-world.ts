@@ -58,6 +58,10 @@ export class LeaseWorld {
     return getCheck(this.store, node, id);
   }
 
+  async get(target: string): Promise<unknown> {
+    return JSON.parse((await this.#send(`GET ${target}`)).text);
+  }
+
   /** Sends a PUT to a path below `/v1/`, from 10.1.2.3. Returns the status, a blank and the body. */
   async put(target: string, body: unknown = "", token = ""): Promise<string> {
     const { status, text } = await this.#send(`PUT ${target}`, body, token);

@@ -39,7 +39,7 @@ async function list(server: ServerContext, request: ActivityRequest, caller: Cal
     Total,
     Hidden: hiddenCount,
     Next: last !== undefined && restCount > Events.length ? cursorOf(last).toWellFormed() : "",
-    IsComplete: server.consensus.gate.has(features.activity),
+    IsComplete: server.consensus.gate.has(features.fullActivity),
     ...meta,
   };
 }

@@ -29,6 +29,8 @@ import {
   confirmNoOp,
   mayCorrectEntry,
 } from "../overrides/owner-writes.ts";
+import { maintenanceCause, parseAgentCause } from "../../domain/removal-causes.ts";
+import { isMaintenanceCheck } from "../../domain/well-known-names.ts";
 
 const register = endpoint({
   method: methods.catalogRegister,
@@ -59,7 +61,8 @@ const register = endpoint({
     }
 
     requireDiskSpace(server.consensus, () => addsRows(scope, body));
-    const logged = { ...body, Stamp: changeStamp(server, { caller: { authorizer } }) };
+    const cause = causeOfChecks(server, body.Checks ?? []);
+    const logged = { ...body, Stamp: changeStamp(server, { caller: { authorizer }, cause }) };
     const consensus = inSequence(server, caller);
     const refusal = await propose(consensus, registerCommand, logged).catch((error: unknown) => {
       // The exemption enters the log only where it is needed, since an older server would not apply it.
@@ -87,9 +90,10 @@ const deregister = endpoint({
     authorizeDeregistration(scope, authorizer, request);
     const isUndo = (): boolean => removesDrainCheck(scope, request);
     if (isUndo() && (await confirmNoOp(server, caller, isUndo))) return {};
+    const cause = parseAgentCause(request.Cause) ?? causeOfChecks(server, [request]);
     const body = {
       ...request,
-      Stamp: changeStamp(server, { caller: { authorizer } }),
+      Stamp: changeStamp(server, { caller: { authorizer }, cause }),
       Datacenter: request.Datacenter === "" ? server.settings.datacenter : request.Datacenter,
     };
     const consensus = inSequence(server, caller);
@@ -98,6 +102,15 @@ const deregister = endpoint({
     return {};
   },
 });
+
+/** Marks a write of a maintenance check, unless a peer would leave it out of its timeline. */
+function causeOfChecks(
+  { consensus }: ServerContext,
+  checks: readonly ({ readonly CheckID: string } | null)[],
+): typeof maintenanceCause | undefined {
+  const isMaintenance = checks.some((check) => check !== null && isMaintenanceCheck(check.CheckID));
+  return isMaintenance && consensus.gate.has(features.fullActivity) ? maintenanceCause : undefined;
+}
 
 /**
  * Returns the consensus for one request, which checks its sequence number as each command joins the log. A request may

@@ -20,6 +20,7 @@ import { parentOfSequenceKey } from "../../domain/sequence-keys.ts";
 import { refuseMirrored } from "../mirrors/local-writes.ts";
 import { requireDiskSpace } from "../space/admission.ts";
 import { features } from "../../wire/gossip/features.ts";
+import type { RemovalCause } from "../../domain/removal-causes.ts";
 
 /** Only a caller's writes are checked against the mirrors. A caller without an authorizer has no name in histories. */
 export type Author =
@@ -33,8 +34,8 @@ export interface KeyWrite<Body extends LeaderFields, Result> {
   readonly command: KeyCommand<Body, Result>;
   readonly body: Draft<NoInfer<Body>>;
   readonly author: Author;
-  /** Shown in the key history. */
-  readonly cause?: "expire" | "revert";
+  /** Shown in the key history, or for a transaction that writes no key in the timeline. */
+  readonly cause?: "expire" | "revert" | RemovalCause | undefined;
   readonly idempotency?: Idempotency | undefined;
   /** Tests if the write must be refused while the servers are short of disk space. */
   readonly addsData?: (isSpent: boolean) => boolean;

@@ -11,6 +11,7 @@ import { agentVersionKey, consulService, gossipCheckId } from "../../domain/well
 import { parseServer, unsyncedTag, type ServerInfo } from "../../wire/gossip/agent-tags.ts";
 import { DeregisterRequest, HealthCheck, Node, RegisterRequest } from "../../wire/structs/catalog.ts";
 import { NodeService } from "../../wire/definitions/service.ts";
+import type { RemovalCause } from "../../domain/removal-causes.ts";
 
 const gossipCheckName = "Serf Health Status";
 const aliveOutput = "Agent alive and reachable";
@@ -46,7 +47,12 @@ export type MemberAction =
   | { readonly kind: "updateNode"; readonly node: Node }
   /** Creates a missing node, but never changes an existing one. */
   | { readonly kind: "register"; readonly request: RegisterRequest; readonly because: string }
-  | { readonly kind: "deregister"; readonly request: DeregisterRequest; readonly because: string }
+  | {
+      readonly kind: "deregister";
+      readonly request: DeregisterRequest;
+      readonly because: string;
+      readonly cause: RemovalCause;
+    }
   /** Only logs a message. */
   | { readonly kind: "report"; readonly level: "debug" | "warn" | "error"; readonly text: string };
 
@@ -93,7 +99,7 @@ export function unknownNodeActions(facts: UnknownNode): readonly MemberAction[] 
   }
   if (nowMs - known.LastTransition < rememberMs) return [];
   const request = DeregisterRequest.make({ Datacenter: datacenter, Node: node.Node });
-  return [{ kind: "deregister", request, because: "reaped" }];
+  return [{ kind: "deregister", request, because: "reaped", cause: "reaped" }];
 }
 
 function isOurs({ member, datacenter }: MemberFacts): boolean {
@@ -124,9 +130,8 @@ function clientActions({ member, serverService: former, datacenter }: MemberFact
     Node: member.name,
     ServiceID: consulService,
   });
-  return [
-    { kind: "deregister", request, because: "member is now a client, deregistering its consul service" },
-  ];
+  const because = "member is now a client, deregistering its consul service";
+  return [{ kind: "deregister", request, because, cause: "demoted" }];
 }
 
 /**
@@ -291,7 +296,7 @@ function failure(
   return { kind: "register", request, because };
 }
 
-function goneActions(facts: MemberFacts, because: string): MemberAction[] {
+function goneActions(facts: MemberFacts, because: "left" | "reaped"): MemberAction[] {
   const { member, ownName, datacenter, isIdAliveOnOtherNode, isNameAliveInOtherCase } = facts;
   // Only a leaving leader sees this; the next leader removes it.
   if (sameName(member.name, ownName) && !isNameAliveInOtherCase) {
@@ -301,7 +306,7 @@ function goneActions(facts: MemberFacts, because: string): MemberAction[] {
   const removal: MemberAction[] = id === "" || isIdAliveOnOtherNode ? [] : [{ kind: "removeServer", id }];
   if (formerNode(facts) === undefined) return removal;
   const request = DeregisterRequest.make({ Datacenter: datacenter, Node: member.name });
-  return [...removal, { kind: "deregister", request, because }];
+  return [...removal, { kind: "deregister", request, because, cause: because }];
 }
 
 /** Compares node names case-insensitively. */

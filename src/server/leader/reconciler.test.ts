@@ -12,6 +12,7 @@ import { HealthCheck, RegisterRequest } from "../../wire/structs/catalog.ts";
 import { RacingConsensus, testContext, testPool, testServer } from "../testing/kit.ts";
 import { ReconcileQueue } from "./reconcile-queue.ts";
 import { Reconciler } from "./reconciler.ts";
+import { activityLog } from "../../state/activity/log.ts";
 
 const server = testPool.localMember();
 
@@ -273,4 +274,5 @@ test("a member that leaves keeps its outputs in the health history", async () =>
   await reconcile();
   expect(getNode(store, "client")).toBeUndefined();
   expect(transitionsOf(store, { service: "", node: "client" })).toMatchObject([{ Output: "lost" }]);
+  expect(activityLog.read(store).last).toMatchObject({ Operation: "delete", Stamp: { Cause: "left" } });
 });

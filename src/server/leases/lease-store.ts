@@ -40,12 +40,19 @@ import { Renewals } from "./renewals.ts";
 import { proposeTxn } from "../txn/propose-txn.ts";
 import { requireDiskSpace } from "../space/admission.ts";
 import { txnOpAddsData } from "../space/new-data.ts";
+import type { RemovalCause } from "../../domain/removal-causes.ts";
 
 const leasesMax = 50_000;
 /** A transaction is planned again if another writer changed one of its rows. */
 const attemptsMax = 3;
 
 export type LeaseName = Pick<HealthCheck, "Node" | "ServiceID" | "Namespace">;
+
+/** The caller of a write, or the leader's cause for it. */
+interface WriteOrigin {
+  readonly authorizer?: Authorizer;
+  readonly cause?: RemovalCause;
+}
 
 /** All methods reject if a proposal fails, or with `PermissionDeniedError`. */
 export class LeaseStore {
@@ -78,7 +85,7 @@ export class LeaseStore {
           return ops;
         },
         lease,
-        authorizer,
+        { authorizer },
       );
 
       this.renewals.record(lease, clock.monotonicMs());
@@ -137,7 +144,7 @@ export class LeaseStore {
       return ops;
     };
     return this.#inOrder(name.Node, async () => {
-      await this.#write(plan, name, authorizer);
+      await this.#write(plan, name, { authorizer });
       return updated;
     });
   }
@@ -146,7 +153,7 @@ export class LeaseStore {
   revoke(name: LeaseName, authorizer: Authorizer): Promise<boolean> {
     return this.#inOrder(name.Node, async () => {
       const lease = this.#find(name, authorizer);
-      if (lease !== undefined) await this.#remove(lease, authorizer);
+      if (lease !== undefined) await this.#remove(lease, { authorizer });
       return lease !== undefined;
     });
   }
@@ -161,7 +168,7 @@ export class LeaseStore {
       if (phase === "live") return;
       const about = { node: lease.Node, service: lease.ServiceID };
       if (phase === "abandoned") {
-        await this.#remove(lease);
+        await this.#remove(lease, { cause: "expired" });
         metrics.count("lease.removed");
         return log.info("deregistered the service of an expired lease", about);
       }
@@ -177,20 +184,24 @@ export class LeaseStore {
 
   /** Removes a node that a lease created, if it is empty. */
   removeEmptyNode(node: string): Promise<void> {
-    return this.#inOrder(node, () => this.#write(() => emptyNodeOps(this.#server.store, node)));
+    return this.#inOrder(node, () => this.#writeEmptyNodeRemoval(node));
   }
 
-  async #remove(lease: HealthCheck, authorizer?: Authorizer): Promise<void> {
+  #writeEmptyNodeRemoval(node: string): Promise<void> {
+    return this.#write(() => emptyNodeOps(this.#server.store, node), {}, { cause: "unused" });
+  }
+
+  async #remove(lease: HealthCheck, origin: WriteOrigin): Promise<void> {
     const { store } = this.#contextOf(lease);
     await this.#write(
       () => (findLease(store, lease.Node, lease.ServiceID) ? removalOps(store, lease) : []),
       lease,
-      authorizer,
+      origin,
     );
     this.renewals.forget(lease);
 
     try {
-      await this.#write(() => emptyNodeOps(store.partition, lease.Node));
+      await this.#writeEmptyNodeRemoval(lease.Node);
     } catch (error) {
       // The lease is gone, which a second attempt would deny. A leader's next scan removes the empty node.
       if (!isRefusedEarly(error) && !(error instanceof LeadershipLostError)) throw error;
@@ -212,7 +223,7 @@ export class LeaseStore {
   async #write(
     plan: () => readonly TxnOp[],
     owner: Pick<LeaseName, "Namespace"> = {},
-    authorizer?: Authorizer,
+    { authorizer, cause }: WriteOrigin = {},
   ): Promise<void> {
     const server = this.#contextOf(owner);
     const { settings, clock, store: scope } = server;
@@ -221,7 +232,7 @@ export class LeaseStore {
       if (Ops.length === 0) return;
       const body = TxnRequest.make({ Datacenter: settings.datacenter, Ops });
       const author = { kind: "caller", caller: { authorizer } } as const;
-      const { Errors } = await proposeTxn({ server, scope }, { body, author });
+      const { Errors } = await proposeTxn({ server, scope }, { body, author, cause });
       const [error] = Errors ?? [];
       if (error === undefined) return;
       if (attempt === attemptsMax) throw new RpcError(error.What);

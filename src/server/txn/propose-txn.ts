@@ -12,7 +12,10 @@ import { refuseHeldLocks } from "../locks/held-locks.ts";
 import { unlessRefused } from "../refused.ts";
 import { withExactWrites } from "../exact-writes.ts";
 
-type TxnWrite = Pick<KeyWrite<TxnRequest, TxnResponse>, "body" | "author" | "idempotency" | "addsData">;
+type TxnWrite = Pick<
+  KeyWrite<TxnRequest, TxnResponse>,
+  "body" | "author" | "cause" | "idempotency" | "addsData"
+>;
 
 /**
  * Results and errors refer to the given operations. The leader's scope keeps the receipt. Rejects like

@@ -16,6 +16,7 @@ import type { SlicedItems } from "../../lib/async/sliced-work.ts";
 import type { KeyChange } from "../../wire/kv/history.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { isOverrideOp } from "../../wire/overrides/structs.ts";
+import { removalReason } from "../../domain/removal-causes.ts";
 
 /** An event with the exact name of its subject: the bytes of a key, or an ID. */
 export interface Activity extends ActivityEvent {
@@ -118,6 +119,7 @@ function newEvent(Kind: string, Index: number, { Time, AccessorID }: ChangeStamp
     CheckID: "",
     ConfigKind: "",
     From: "",
+    Cause: "",
     Output: "",
     Fields: null,
     Author: "",
@@ -212,12 +214,16 @@ function healthEvent(transition: HealthTransition): Activity {
   return event;
 }
 
+const operationsWithNote: ReadonlySet<string> = new Set(["join", "maintenance"]);
+
 function entryEvent({ Stamp, ...entry }: ActivityEntry, author: AuthorReader): Activity {
   const { Kind, Index, Name, ServiceID, ConfigKind } = entry;
   const event: Draft = Object.assign(newEvent(Kind, Index, Stamp), entry);
-  if (isOverrideOp(entry.Operation) || entry.Operation === "join") {
+  if (isOverrideOp(entry.Operation) || operationsWithNote.has(entry.Operation)) {
     [event.Output, event.Fields] = [entry.Fields?.[0] ?? "", null];
   }
+  const reason = entry.Operation === "delete" ? removalReason(Stamp.Cause) : undefined;
+  if (reason !== undefined) [event.Cause, event.Output] = [Stamp.Cause, reason];
   event.ServiceName = Kind === "service" ? Name : "";
   setAuthor(event, author(Stamp));
   event.subject = Kind === "config" ? `${ConfigKind}/${Name}` : ServiceID;

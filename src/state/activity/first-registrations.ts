@@ -21,7 +21,10 @@ export function* firstRegistrations(
   const entries = scanLog(activityLog.read(isNode ? scope.partition : scope).clone(), {
     sinceMs,
     timeOf: ({ Stamp }) => Stamp.Time,
-    select: (entry) => (entry.Kind === kind && entry.Operation !== "update" ? entry : undefined),
+    select: (entry) =>
+      entry.Kind === kind && (entry.Operation === "create" || entry.Operation === "delete")
+        ? entry
+        : undefined,
   });
 
   const changes = new Map<string, { addedCount: number; firstMs: number }>();

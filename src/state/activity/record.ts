@@ -9,6 +9,10 @@ import type { Scope } from "../store/scope.ts";
 import { activityLog, sharedActivityIndex } from "./log.ts";
 import { LastIndex } from "../store/last-index.ts";
 import type { OverrideTarget } from "../../wire/overrides/structs.ts";
+import type { HealthCheck } from "../../wire/structs/catalog.ts";
+import { isDrainCheck } from "../../domain/overrides/drain-check.ts";
+import { maintenanceCause } from "../../domain/removal-causes.ts";
+import { isMaintenanceCheck } from "../../domain/well-known-names.ts";
 
 /** Index of the leaders' announcements, which change no table. */
 const announcementIndex = new LastIndex("activity", "cluster");
@@ -99,6 +103,19 @@ export function recordOverride(
   activityLog.write(scope).append(after);
   // Streams follow the change log, and an override may change no row of the catalog.
   scope.logChange({ table: "activity", key: `${Node}/${ServiceID}`, before: undefined, after });
+}
+
+/** Records the start or end of maintenance mode, in the form of an override. */
+export function recordMaintenance(scope: Scope, { index: Index, before, after }: Change<HealthCheck>): void {
+  const { stamp: Stamp } = scope;
+  if (Stamp?.Cause !== maintenanceCause || scope.peerName !== "" || (before && after)) return;
+  const check = after ?? before;
+  if (check === undefined || !isMaintenanceCheck(check.CheckID) || isDrainCheck(check)) return;
+
+  const { Node, ServiceID } = check;
+  const target = { Node, ServiceID, ServiceName: ServiceID === "" ? "" : check.ServiceName };
+  const Operation = after === undefined ? "maintenance-end" : "maintenance";
+  recordOverride(scope, target, { Index, Stamp, Operation, note: after?.Notes ?? "" });
 }
 
 /** Records the use of an invitation, in the form of a node's override. */

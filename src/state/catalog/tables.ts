@@ -16,7 +16,7 @@ import type { Scope } from "../store/scope.ts";
 import { nodeChecksIndex } from "../store/shared-rows.ts";
 import { keySeparator, Table, type Change } from "../store/table.ts";
 import { topic, type WatchTopic, topicAt } from "../store/watch.ts";
-import { recordRowChange } from "../activity/record.ts";
+import { recordMaintenance, recordRowChange } from "../activity/record.ts";
 import { markCatalogUse } from "../mesh/virtual-ip-uses.ts";
 import { countInstance } from "./service-counts.ts";
 import { LastIndex } from "../store/last-index.ts";
@@ -153,7 +153,9 @@ export const checks: Table<HealthCheck, CheckGroup> = new Table({
     leases: (check) => (isLeaseCheck(check) ? "" : undefined),
   },
   logged: ({ key, before, after }) => ({ table: "checks", key, before, after }),
-  onChange: (scope, { index, before, after }) => {
+  onChange: (scope, change) => {
+    const { index, before, after } = change;
+    recordMaintenance(scope, change);
     if (before !== undefined) touchOwners(scope, index, before);
     if (after !== undefined) touchOwners(scope, index, after);
   },

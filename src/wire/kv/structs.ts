@@ -60,7 +60,10 @@ interface StampFlags {
   readonly Lists?: boolean | undefined;
 }
 
-/** Time and author of a change, for the key history. `Cause` is "", `revert`, `expire` or `session`. */
+/**
+ * Time and author of a change, for the histories. `Cause` is "", `revert`, `expire` or `session` for keys, and one of
+ * `domain/removal-causes.ts` for the catalog.
+ */
 export const ChangeStamp = struct("ChangeStamp", {
   ...stampFields,
   /** The command's writes keep the `LockIndex` of a claimed item. Requires `features.queueStalls`. */

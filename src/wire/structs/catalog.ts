@@ -4,7 +4,7 @@ import type { Infer } from "../schema/codec.ts";
 import { list, map, ptr } from "../schema/collections.ts";
 import { namespacedStruct } from "../schema/namespaced.ts";
 import { bareName, bool, int, str, uint } from "../schema/scalars.ts";
-import { field, struct } from "../schema/struct.ts";
+import { field, rare, struct, type StructCodec, type StructValue } from "../schema/struct.ts";
 import { instantMs } from "../schema/time.ts";
 import { peerName, queryMeta, queryOptions, QuerySource, raftIndex } from "./common.ts";
 import { HealthFloor } from "./health-floor.ts";
@@ -94,7 +94,11 @@ export const deregistrationMembers = {
   ...peerName,
   Token: field(str, { json: null }),
 } as const;
-export const DeregisterRequest = struct("DeregisterRequest", deregistrationMembers);
+export const DeregisterRequest = struct("DeregisterRequest", {
+  ...deregistrationMembers,
+  /** Set by an agent that removes the row by itself. The leader moves it into the stamp; older ones ignore it. */
+  Cause: rare(str),
+}) as StructCodec<StructValue<typeof deregistrationMembers> & { readonly Cause?: string | undefined }>;
 export type DeregisterRequest = Infer<typeof DeregisterRequest>;
 
 /** The failure of a stored check. The service's ID and name must match, and are "" for a check of the node. */

@@ -2,7 +2,7 @@
 import type { Infer } from "../schema/codec.ts";
 import { list, ptr } from "../schema/collections.ts";
 import { bool, bytes, byteStr, durationNs, durationText, int, str, u64, uint } from "../schema/scalars.ts";
-import { added, field, struct, type StructCodec, type StructValue } from "../schema/struct.ts";
+import { added, field, rare, struct, type StructCodec, type StructValue } from "../schema/struct.ts";
 import { HealthCheck, Node } from "../structs/catalog.ts";
 import { queryMeta, queryOptions } from "../structs/common.ts";
 import {
@@ -109,14 +109,14 @@ export function withoutNamespaces<Txn extends TxnOperations>(txn: Txn): Txn {
   return { ...txn, Ops: txn.Ops && txn.Ops.map(({ Namespace: _namespace, ...op }) => op) };
 }
 
+const txnFields = { Datacenter: str, ...operations, Token: str, ...stamped, ...idempotent } as const;
+
 /** Argument of Txn.Apply and body of log commands 8 and 60. */
 export const TxnRequest = struct("TxnRequest", {
-  Datacenter: str,
-  ...operations,
-  Token: str,
-  ...stamped,
-  ...idempotent,
-});
+  ...txnFields,
+  /** Like the `Cause` of a deregistration, in a transaction that writes no key. */
+  Cause: rare(str),
+}) as StructCodec<StructValue<typeof txnFields> & { readonly Cause?: string | undefined }>;
 export type TxnRequest = Infer<typeof TxnRequest>;
 
 /** Body of log command 59. */

@@ -91,6 +91,8 @@ export const eventText = messages({
     weight: "Weight set",
     unweight: "Weight reset",
     join: "Joined",
+    maintenance: "Maintenance",
+    "maintenance-end": "Maintenance ended",
   },
   zh: {
     "health critical": "检查异常",
@@ -118,5 +120,7 @@ export const eventText = messages({
     weight: "权重已设置",
     unweight: "权重已重置",
     join: "已加入",
+    maintenance: "进入维护",
+    "maintenance-end": "维护已结束",
   },
 });

@@ -12,6 +12,9 @@ export const activityDetails = `| \`Kind\` | \`Name\` | \`Operation\` | Needs |
 * An update of an entry, an instance or a node names the changed \`Fields\`.
 * The use of an invitation is a \`join\` of a node, with the role and the ID in \`Output\`. Its author is the inviter.
 * An override of an instance or node is a \`drain\`, \`undrain\`, \`weight\` or \`unweight\`, with its reason in \`Output\`.
+* Maintenance mode is a \`maintenance\`, with its reason in \`Output\`, and a \`maintenance-end\`.
+* An automatic \`delete\` has a \`Cause\`, which \`Output\` explains: \`critical\` for too long, \`unowned\` by the node's agent,
+  a lease that \`expired\`, its \`unused\` node, a node that \`left\` or was \`reaped\`, or a server \`demoted\` to a client.
 * Events hold no values. The \`Index\` of a key's event is the \`?version\` of its new value.
 * \`X-Proconsul-Total-Count\` counts the readable matches. \`X-Proconsul-Next\` is the \`after\` of the next page.
 * \`X-Proconsul-Hidden-Count\` counts the matches that \`?hide-sequence-keys\` left out, if there are any.

@@ -19,6 +19,7 @@ export const ActivityEvent = struct("ActivityEvent", {
     CheckID: str,
     ConfigKind: str,
     From: str,
+    Cause: str,
     Output: str,
     Fields: list(str),
     AccessorID: str,

@@ -71,7 +71,8 @@ Time: Time of the change, by the leader's clock; absent if unknown.
 CheckID: ID of the check.
 ConfigKind: Kind of the config entry.
 From: Previous status of the check.
-Output: Output of the check at that moment, or the weight and reason of an override.
+Cause: Cause of an automatic removal.
+Output: Output of the check at that moment, or the reason of an override, maintenance or a removal.
 Fields: Names of the fields that an update changed.
 Author: Name of the token that made the change, or with \`acl:read\` its description.
 
