@@ -7,7 +7,7 @@ import {
   restoreRegistration,
   isLongRegistration,
 } from "../../state/catalog/nodes.ts";
-import { nodes, servicesOfNode, nodeChecks, services, checks } from "../../state/catalog/tables.ts";
+import { getNode, nodes, servicesOfNode, nodeChecks, services, checks } from "../../state/catalog/tables.ts";
 import { hasLegacyRules, setLegacyRules } from "../../state/cluster/legacy-rules.ts";
 import { misspelledChecks } from "../../state/catalog/misspelled-checks.ts";
 import type { EffectiveService, NodeService } from "../../wire/definitions/service.ts";
@@ -20,7 +20,7 @@ import { field, struct, added } from "../../wire/schema/struct.ts";
 import type { StateStore } from "../../state/store/store.ts";
 import {
   deregistrationMembers,
-  type DeregisterRequest,
+  DeregisterRequest,
   registrationMembers,
   type Node,
   type RegisterRequest,
@@ -33,7 +33,7 @@ import {
   type SnapshotPart,
   type SnapshotRecord,
 } from "../command.ts";
-import { deregisterCheck } from "../../state/catalog/checks.ts";
+import { deregisterCheck, eraseOutputs } from "../../state/catalog/checks.ts";
 import { deregisterService } from "../../state/catalog/services.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { Refusal } from "../../state/store/refusal.ts";
@@ -64,8 +64,19 @@ const LoggedDeregistration = struct("DeregisterRequest", {
   ...stampMember,
   /** The leader removes a member that may return, so the health history keeps its outputs. Older servers ignore it. */
   HasLeft: field(bool, { omitEmptyWire: true }),
+  /** Erases the outputs of the node's checks from the health history, unless the node is registered. */
+  IsReaped: field(bool, { omitEmptyWire: true }),
 });
-type LoggedDeregistration = Stamped<DeregisterRequest> & { readonly HasLeft?: boolean };
+type LoggedDeregistration = Stamped<DeregisterRequest> & {
+  readonly HasLeft?: boolean;
+  readonly IsReaped?: boolean;
+};
+
+/** Returns the command for `IsReaped`. It names a check that no agent has, so older servers delete no node. */
+export function outputErasure(Datacenter: string, Node: string): LoggedDeregistration {
+  const request = DeregisterRequest.make({ Datacenter, Node, CheckID: "_proconsul_reaped" });
+  return { ...request, HasLeft: true, IsReaped: true };
+}
 
 /** Switches to the rules of the registration's writer, and returns it as a request. */
 function admit(store: StateStore, logged: LoggedRegistration): RegisterRequest {
@@ -99,12 +110,13 @@ export const deregisterCommand: Command<LoggedDeregistration, Refusal | undefine
   isSparse: true,
   isLong: (scope, { Node, ServiceID }) =>
     ServiceID === "" || sessions.first(scope, ["byNode", foldName(Node)]) !== undefined,
-  apply: (store, index, { Node: node, ServiceID, CheckID, PeerName, Stamp, HasLeft }) => {
+  apply: (store, index, { Node: node, ServiceID, CheckID, PeerName, Stamp, HasLeft, IsReaped }) => {
     const rows = store.peer(PeerName);
     if (ServiceID !== "" && misspelledChecks(rows, node, ServiceID).length > 0) {
       return new Refusal(codes.missingService.text);
     }
     const removal = store.withStamp({ stamp: Stamp ?? null }, () => {
+      if (IsReaped === true && getNode(rows, node) === undefined) return eraseOutputs(rows, index, [node]);
       if (ServiceID !== "") return deregisterService(rows, index, node, ServiceID);
       if (CheckID !== "") return deregisterCheck(rows, index, node, CheckID);
       return HasLeft === true ? deleteNode(rows, index, node) : deregisterNode(rows, index, node);

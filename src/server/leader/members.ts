@@ -53,6 +53,8 @@ export type MemberAction =
       readonly because: string;
       readonly cause: RemovalCause;
     }
+  /** Erases a reaped node's check outputs from the health history, unless the name is registered again. */
+  | { readonly kind: "eraseOutputs" }
   /** Only logs a message. */
   | { readonly kind: "report"; readonly level: "debug" | "warn" | "error"; readonly text: string };
 

@@ -1,6 +1,6 @@
 import { describe, expect, spyOn, test } from "bun:test";
 import { healthRecordingKeys } from "../../domain/well-known-names.ts";
-import { registerCommand } from "../../fsm/catalog/catalog-commands.ts";
+import { deregisterCommand, outputErasure, registerCommand } from "../../fsm/catalog/catalog-commands.ts";
 import { propose } from "../../fsm/propose.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
 import type { Member, MemberEvent, MemberPool } from "../../ports/members.ts";
@@ -275,4 +275,64 @@ test("a member that leaves keeps its outputs in the health history", async () =>
   expect(getNode(store, "client")).toBeUndefined();
   expect(transitionsOf(store, { service: "", node: "client" })).toMatchObject([{ Output: "lost" }]);
   expect(activityLog.read(store).last).toMatchObject({ Operation: "delete", Stamp: { Cause: "left" } });
+});
+
+describe("the outputs of a member that is gone", () => {
+  async function withOutput(...initial: readonly Member[]) {
+    const leading = changingPool(...initial);
+    const { store, consensus } = leading;
+    setSystemMetadata(store, 1, { Key: healthRecordingKeys.erasable, Value: "true" });
+    const register = (Status: string, LastTransition = 1) => {
+      const Check = HealthCheck.make({ Node: "Db", CheckID: "c", Status, Output: "secret", LastTransition });
+      const request = RegisterRequest.make({ Node: "Db", ID: otherId, Address: "::1", Check });
+      return propose(consensus, registerCommand, request);
+    };
+    for (const status of ["passing", "critical"]) await register(status);
+    const isStored = (): boolean =>
+      Buffer.concat(Array.from(stateMachine(store).snapshot(), (chunk) => chunk.slice())).includes("secret");
+    const outputs = () => transitionsOf(store, { service: "", node: "db" }).map(({ Output }) => Output);
+    const leave = () => leading.reconciler.reconcile(leading.announce("leave", client("Db", "left")));
+    const reap = () => leading.reconciler.reconcile(leading.announce("reap", client("Db", "left")));
+    return { ...leading, register, isStored, outputs, leave, reap };
+  }
+
+  test.each([true, false])("go when it is reaped; it has left before: %p", async (hasLeft) => {
+    const { reconciler, isStored, outputs, leave, reap } = await withOutput();
+    if (hasLeft) await leave();
+    await reconciler.reconcileAll(60_000);
+    expect([outputs(), isStored()]).toEqual([["secret"], true]);
+    expect([await reap(), outputs(), isStored()]).toEqual([true, [""], false]);
+  });
+
+  test("stay, and so does the node, if its name is registered just before the erasure", async () => {
+    const { store, consensus, register, outputs, leave, reap } = await withOutput();
+    await leave();
+    consensus.ahead = () => register("passing");
+    await reap();
+    expect([outputs(), getCheck(store, "db", "c")?.Status]).toEqual([["secret"], "passing"]);
+  });
+
+  test("go after the reap timeout if no leader saw the reaping", async () => {
+    const { store, consensus, reconciler, register, outputs, leave, announce } = await withOutput();
+    await leave();
+    announce("reap", client("Db", "left"));
+    await reconciler.reconcileAll(0);
+    expect(outputs()).toEqual(["secret"]);
+    await reconciler.reconcileAll(60_000);
+    expect(outputs()).toEqual([""]);
+
+    for (const status of ["passing", "critical"])
+      await register(status, testContext(store, consensus).clock.wallMs());
+    await leave();
+    announce("reap", client("Db", "left"));
+    await reconciler.reconcileAll(60_000);
+    expect(outputs()).toEqual(["", "secret"]);
+  });
+
+  test("an older server, which ignores the flag, changes nothing for the erasure", async () => {
+    const { store, consensus } = await withOutput();
+    const before = [getNode(store, "db"), getCheck(store, "db", "c")];
+    await propose(consensus, deregisterCommand, { ...outputErasure("dc1", "Db"), IsReaped: false });
+    expect([getNode(store, "db"), getCheck(store, "db", "c")]).toEqual(before);
+  });
 });

@@ -16,13 +16,14 @@ import {
 import { hasLegacyRules } from "../cluster/legacy-rules.ts";
 import { isSameCheck } from "./same-rows.ts";
 import { invalidateCheckSessions } from "../sessions/session.ts";
-import { eraseRecordedOutputs, putCheck, type CheckOwner } from "./health-history.ts";
+import { eraseRecordedOutputs, healthHistoryLog, putCheck, type CheckOwner } from "./health-history.ts";
 import { namespaceScopes } from "../namespaces/table.ts";
 import type { Scope } from "../store/scope.ts";
 import { Refusal } from "../store/refusal.ts";
-import type { SlicedWork } from "../../lib/async/sliced-work.ts";
+import { forEachSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { isDrainCheck } from "../../domain/overrides/drain-check.ts";
 import { drainedBy, projectDrain, drainCheckText } from "../overrides/projection.ts";
+import { foldName } from "../store/fold-name.ts";
 
 /**
  * Upserts a check. An identical write is a no-op, except that a critical check always invalidates its sessions. Refuses
@@ -124,6 +125,23 @@ export function* eraseOutputs(scope: Scope, index: number, owner: CheckOwner): S
     yield* eraseRecordedOutputs(holder, index, owner);
     yield;
   }
+}
+
+/** Tests if `eraseOutputs` would find any of a node. */
+export function hasOutputs(scope: Scope, node: string): boolean {
+  return namespaceScopes(scope).some((holder) => healthHistoryLog.read(holder).hasErasable([node]));
+}
+
+/** Returns the time of each node's newest erasable output, by folded name. */
+export function* lastOutputTimes(scope: Scope): SlicedWork<ReadonlyMap<string, number>> {
+  const times = new Map<string, number>();
+  for (const holder of namespaceScopes(scope)) {
+    yield* forEachSliced(healthHistoryLog.read(holder).erasable(), ({ Node, Time }) => {
+      const name = foldName(Node);
+      times.set(name, Math.max(Time, times.get(name) ?? 0));
+    });
+  }
+  return times;
 }
 
 /** Sessions of every namespace may depend on a node's own check. */

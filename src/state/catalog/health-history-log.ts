@@ -68,6 +68,11 @@ export class HealthHistoryLog extends HistoryLog<StoredTransition> {
     return this.#outputs.countWithPrefix(prefixOf(owner)) > 0;
   }
 
+  /** Walks the transitions with an erasable output, as they are at the call. */
+  erasable(): Iterable<HealthTransition> {
+    return this.#outputs.walk("");
+  }
+
   /** Erases an owner's outputs, and returns their transitions. O(log n) for each of them. */
   *erase(owner: CheckOwner): SlicedWork<HealthTransition[]> {
     const erased: HealthTransition[] = [];
