@@ -27,12 +27,12 @@ interface Origin {
 /** Without an authorizer, the leader itself is the author. Older servers ignore the stamp of a catalog command. */
 export function changeStamp(
   server: Pick<ServerContext, "clock" | "expiryClock">,
-  { caller, cause = "" }: Origin = {},
+  { caller, cause }: Origin = {},
 ): ChangeStamp {
   const accessor = caller?.authorizer?.accessor ?? "";
   return {
     Time: server.expiryClock.nowMs(server.clock),
     AccessorID: accessor === serverTokenKey ? "" : accessor,
-    Cause: cause,
+    Cause: cause ?? "",
   };
 }

@@ -33,8 +33,9 @@ async function changes(world: HttpWorld, token = ""): Promise<string[]> {
 
 test("maintenance is listed once with its reason, and so is its end", async () => {
   const [world, copy] = [await withService(), new HttpWorld()];
-  for (const Check of [ofService, ofService, ofNode])
+  for (const Check of [ofService, ofService, ofNode]) {
     await world.send("PUT catalog/register", { ...node, Check });
+  }
   for (const { CheckID } of [ofNode, ofNode, ofService]) {
     await world.send("PUT catalog/deregister", { Node: "a", CheckID });
   }

@@ -321,8 +321,9 @@ describe("the outputs of a member that is gone", () => {
     await reconciler.reconcileAll(60_000);
     expect(outputs()).toEqual([""]);
 
-    for (const status of ["passing", "critical"])
+    for (const status of ["passing", "critical"]) {
       await register(status, testContext(store, consensus).clock.wallMs());
+    }
     await leave();
     announce("reap", client("Db", "left"));
     await reconciler.reconcileAll(60_000);
