@@ -30,6 +30,7 @@ const routes = routesOf(
     "/v1/test/{node}/{id}/run": {
       PUT: rpc(
         write("Test.Run", {
+          writes: { none: "It is a fixture." },
           request: Request,
           reply: Reply,
           access: { open: "It is a fixture." },

@@ -22,6 +22,7 @@ import { refuseTtl } from "./kv-params.ts";
 import { UploadBudget } from "./upload-budget.ts";
 import { checkKvOp } from "../txn/txn-ops.ts";
 import type { SlicedWork } from "../../lib/async/sliced-work.ts";
+import { smallRequestBytesMax } from "../../lib/scheduling/admissions.ts";
 import { AbandonedError } from "../../lib/scheduling/callers.ts";
 
 const slotWaitMsMax = 30_000;
@@ -53,22 +54,35 @@ async function handle(
     context.rpc.call(kvsApplyBatch, { ...common, Ops }).catch((error: unknown) => {
       throw httpErrorOf(batchRefusals, error);
     });
-  // Authorizes the token before the body is read.
+  const parse = (body: Uint8Array): Promise<readonly KVBatchOp[]> =>
+    context.slicer.run(parseBatch(body, context));
+
+  // A small batch names its keys before it waits, so that its caller's later writes to them can wait for it.
+  using _announced = request.announceWrite();
+  const length = Number(request.header("content-length") ?? Infinity);
+  const known = length <= smallRequestBytesMax ? await parse(await request.body(length)) : undefined;
+  if (known !== undefined) request.openWrite(kvsApplyBatch, { ...common, Ops: known });
+
+  // Authorizes the token before a large body is read, and before the batch takes a slot.
   let reply = await send([]);
 
-  const write = (body: Uint8Array): Promise<KVBatchResponse> => {
+  const write = (
+    read: () => Promise<readonly KVBatchOp[]> | readonly KVBatchOp[],
+  ): Promise<KVBatchResponse> => {
     const mustWait = slots.isFull;
     const parseAndSend = async (): Promise<KVBatchResponse> => {
-      const ops = await context.slicer.run(parseBatch(body, context));
+      const ops = await read();
       const checking = refuseClimbingKeys(request, ops);
       if (checking !== undefined) await checking;
-      // Its keys were unknown during the wait, so its sender's later writes have not kept their order.
+      // The retries of a client that gives up would otherwise pile up.
       if (mustWait && request.signal.aborted) throw new AbandonedError();
       return send(ops);
     };
     return slots.run(parseAndSend, { clock, waitMsMax: slotWaitMsMax, error: busyError });
   };
-  if (request.header("content-length") !== "0") reply = await withBody(request, { clock, uploads }, write);
+  if (known === undefined) {
+    reply = await withBody(request, { clock, uploads }, (body) => write(() => parse(body)));
+  } else if (length > 0) reply = await write(() => known);
 
   const response = jsonResponse(request, KVBatchResponse.json(reply), indexHeader(reply.Index));
   return reply.Errors === null ? response : { ...response, status: 409 };

@@ -46,7 +46,8 @@ export async function coordinate(
   });
   const { rpc, clock } = context;
   if (clock === undefined) throw new HttpError(501, "This agent cannot wait for locks");
-  return applyAndWait({ rpc, clock, signal: request.signal }, args, respondMs).catch(rethrowRefusal);
+  const deps = { rpc, clock, signal: request.signal, onQueued: () => request.endWrite() };
+  return applyAndWait(deps, args, respondMs).catch(rethrowRefusal);
 }
 
 export function statusResponse(

@@ -29,6 +29,8 @@ export interface WaitDeps {
   readonly clock: Clock;
   /** Aborts when the client disconnects. */
   readonly signal: AbortSignal | undefined;
+  /** Runs when the waiter is in the queue, where its write can no longer overtake a later one. */
+  readonly onQueued?: () => void;
 }
 
 /**
@@ -46,6 +48,7 @@ export async function applyAndWait(
   const leftMs = (): number => (signal?.aborted === true ? 0 : Math.ceil(endMs - clock.monotonicMs()));
   let joined = await rpc.call(coordinationApply, request);
   while (joined.Status === "waiting" && leftMs() > 0) {
+    deps.onQueued?.();
     const found = await awaitProgress(deps, request, { index: joined.StatusIndex, waitMs: leftMs() });
     if (found?.Status === "done" || found?.Status === "failed") return found;
     const WaitMs = Math.min(request.WaitMs, leftMs() + stayMs);

@@ -67,6 +67,7 @@ export const IssuedInvitation = struct("IssuedInvitation", {
 export const writers = { requires: [{ permission: "acl:write" }, { permission: "operator:write" }] } as const;
 
 export const invitationCreate = write("Invitation.Create", {
+  writes: { none: "It creates an invitation with a new ID." },
   request: struct("InvitationRequest", {
     Datacenter: str,
     Server: bool,
@@ -90,6 +91,7 @@ export const invitationList = leaderRead("Invitation.List", {
 });
 
 export const invitationRevoke = write("Invitation.Revoke", {
+  writes: { none: "A revocation must never wait." },
   request: struct("InvitationRevokeRequest", { Datacenter: str, ID: str, Token: str }),
   reply: bool,
   access: writers,
@@ -102,6 +104,7 @@ export type NodeTokens = Infer<typeof NodeTokens>;
 
 /** The leader's part of `Cluster.Join`. It makes every check, so a direct caller gains nothing. */
 export const invitationRedeem = write("Invitation.Redeem", {
+  writes: { none: "A joining agent sends it, and repeats it unchanged." },
   request: JoinRequest,
   reply: NodeTokens,
   access: { open: "An invitation authenticates the caller." },

@@ -17,6 +17,7 @@ export const MachineRemoval = struct("MachineRemoval", {
 
 /** Has no feature gate: it writes only Consul's commands, and must be able to remove an older server. */
 export const machineRemove = write("Machine.Remove", {
+  writes: { none: "A revocation must never wait." },
   request: struct("MachineRemoveRequest", { Datacenter: str, Node: str, Token: str }),
   reply: MachineRemoval,
   access: writers,

@@ -13,8 +13,10 @@ import {
   AdmissionRequest,
 } from "./structs.ts";
 import { serviceRead } from "../acl/row-checks.ts";
+import { namedTargets } from "../rpc/writes/write-targets.ts";
 
 export const namespaceWrite = write("Namespace.Write", {
+  writes: ({ Namespace: { Name } }) => namedTargets("namespace", Name),
   addsData: "endpoint decides",
   request: NamespaceWriteRequest,
   reply: Namespace,
@@ -25,6 +27,7 @@ export const namespaceWrite = write("Namespace.Write", {
   ignoresNamespace: true,
 });
 export const namespaceDelete = write("Namespace.Delete", {
+  writes: ({ Name }) => namedTargets("namespace", Name),
   request: NamespaceDeleteRequest,
   reply: bool,
   access: { requires: "operator:write" },

@@ -2,6 +2,7 @@
 import { checkRead, serviceWrite } from "../acl/row-checks.ts";
 import { read, write } from "../rpc/method.ts";
 import { ChangedOverrides, IndexedOverrides, OverrideListRequest, OverrideRequest } from "./structs.ts";
+import { namedTargets, overrideTargets } from "../rpc/writes/write-targets.ts";
 
 export const overrideList = read("Override.List", {
   request: OverrideListRequest,
@@ -10,12 +11,14 @@ export const overrideList = read("Override.List", {
   tenancy: "namespace",
 });
 export const overrideApply = write("Override.Apply", {
+  writes: overrideTargets,
   request: OverrideRequest,
   reply: ChangedOverrides,
   access: { checks: serviceWrite },
   tenancy: "namespace",
 });
 export const overrideApplyNode = write("Override.ApplyNode", {
+  writes: ({ Datacenter, Node }) => namedTargets("node override", Datacenter, Node),
   request: OverrideRequest,
   reply: ChangedOverrides,
   access: { requires: "node:write", on: "Node" },

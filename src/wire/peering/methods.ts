@@ -4,6 +4,7 @@ import { exchangeSecretPath } from "./stream.ts";
 import { read, write, type RpcMethod } from "../rpc/method.ts";
 import { peerWrite } from "../acl/row-checks.ts";
 import { qualify } from "../../domain/qualified-name.ts";
+import { namedTargets } from "../rpc/writes/write-targets.ts";
 
 const service = "/hashicorp.consul.internal.peering.PeeringService";
 
@@ -13,6 +14,7 @@ function overGrpc<Q, R>(method: RpcMethod<Q, R>): RpcMethod<Q, R> {
 
 export const peeringGenerateToken = overGrpc(
   write("Peering.GenerateToken", {
+    writes: ({ PeerName }) => namedTargets("peering", PeerName),
     addsData: "always",
     request: requests.GenerateTokenRequest,
     reply: requests.GenerateTokenResponse,
@@ -22,6 +24,7 @@ export const peeringGenerateToken = overGrpc(
 );
 export const peeringEstablish = overGrpc(
   write("Peering.Establish", {
+    writes: ({ PeerName }) => namedTargets("peering", PeerName),
     addsData: "endpoint decides",
     request: requests.EstablishRequest,
     reply: requests.PeeringDone,
@@ -47,6 +50,7 @@ export const peeringList = overGrpc(
 );
 export const peeringDelete = overGrpc(
   write("Peering.PeeringDelete", {
+    writes: ({ Name }) => namedTargets("peering", Name),
     request: requests.PeeringDeleteRequest,
     reply: requests.PeeringDone,
     access: { requires: "peering:write" },
@@ -80,6 +84,7 @@ export const trustBundleListByService = overGrpc(
 );
 /** Called by the dialing cluster, which authenticates with the token's secret. */
 export const peeringExchangeSecret = write("Peering.ExchangeSecret", {
+  writes: { none: "A peer's leader sends it, and its secret works once." },
   request: requests.ExchangeSecretRequest,
   reply: requests.ExchangeSecretResponse,
   access: { open: "The peering token's secret authenticates the caller." },

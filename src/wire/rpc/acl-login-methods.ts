@@ -10,6 +10,7 @@ import { DCSpecificRequest } from "../structs/common.ts";
 import { read, write } from "./method.ts";
 
 export const aclOidcAuthUrl = write("ACL.OIDCAuthURL", {
+  writes: { none: "It begins a new login." },
   trustsLease: true,
   request: AclOidcAuthUrlRequest,
   reply: AclOidcAuthUrlResponse,
@@ -18,6 +19,7 @@ export const aclOidcAuthUrl = write("ACL.OIDCAuthURL", {
   rateClass: "read",
 });
 export const aclOidcCallback = write("ACL.OIDCCallback", {
+  writes: { none: "It creates a token with a new ID." },
   trustsLease: true,
   request: AclOidcCallbackRequest,
   reply: AclToken,

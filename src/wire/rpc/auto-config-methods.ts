@@ -5,6 +5,7 @@ import { AutoConfigRequest, AutoConfigResponse } from "../structs/auto-config.ts
 import { write } from "./method.ts";
 
 export const autoConfigInitial = write("AutoConfig.InitialConfiguration", {
+  writes: { none: "It signs a new certificate." },
   trustsLease: true,
   request: inBytes(AutoConfigRequest),
   reply: inBytes(AutoConfigResponse),

@@ -20,6 +20,7 @@ export const SignedResponse = struct("SignedResponse", {
 export type SignedResponse = Infer<typeof SignedResponse>;
 
 export const autoEncryptSign = write("AutoEncrypt.Sign", {
+  writes: { none: "It signs a new certificate." },
   trustsLease: true,
   request: CaSignRequest,
   reply: SignedResponse,

@@ -12,6 +12,7 @@ import { read, write } from "./method.ts";
 import { instanceRead } from "../acl/row-checks.ts";
 
 export const federationStateApply = write("FederationState.Apply", {
+  writes: { none: "Only leaders send it, and their next update replaces it." },
   request: FederationStateRequest,
   reply: bool,
   access: { requires: "operator:write" },

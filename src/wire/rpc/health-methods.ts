@@ -4,6 +4,7 @@ import { HealthFloorRequest, HealthFloorsRequest, IndexedHealthFloors } from "..
 import { HealthHistory, HealthHistoryRequest } from "../structs/health-history.ts";
 import { read, write } from "./method.ts";
 import { serviceWrite, instanceRead, checkRead } from "../acl/row-checks.ts";
+import { namedTargets } from "./writes/write-targets.ts";
 
 export const healthHistory = read("Health.History", {
   request: HealthHistoryRequest,
@@ -18,6 +19,7 @@ export const healthFloors = read("Health.Floors", {
   tenancy: "namespace",
 });
 export const healthSetFloor = write("Health.SetFloor", {
+  writes: ({ Datacenter, Service }, namespace) => namedTargets("floor", Datacenter, namespace, Service),
   request: HealthFloorRequest,
   reply: bool,
   access: { requires: "service:write", on: "Service", checks: serviceWrite },

@@ -21,6 +21,7 @@ import {
 import { RollbackRequest, RollbackVerdict } from "../structs/quorum.ts";
 import { local, read, write, leaderRead } from "./method.ts";
 import { nodeWrite, qualifiedServiceRead } from "../acl/row-checks.ts";
+import { namedTargets } from "./writes/write-targets.ts";
 
 const Empty = struct("Empty", {});
 
@@ -32,6 +33,7 @@ export const catalogGatewayServices = read("Catalog.GatewayServices", {
   carriesRestrictions: true,
 });
 export const coordinateUpdate = write("Coordinate.Update", {
+  writes: { none: "The agent's next update replaces it." },
   trustsLease: true,
   request: CoordinateUpdateRequest,
   reply: Empty,
@@ -66,6 +68,7 @@ export const operatorUsage = read("Operator.Usage", {
   tenancy: "cluster",
 });
 export const operatorTransferLeader = write("Operator.TransferLeader", {
+  writes: { none: "It stores nothing." },
   trustsLease: true,
   request: TransferLeaderRequest,
   reply: TransferLeaderResponse,
@@ -92,6 +95,7 @@ export const operatorReplicationPause = leaderRead("Operator.ReplicationPause", 
   rateClass: "exempt",
 });
 export const operatorResumeReplication = write("Operator.ResumeReplication", {
+  writes: { none: "No write suspends replication." },
   request: ResumeReplicationRequest,
   reply: bool,
   access: { requires: "acl:write" },
@@ -108,6 +112,7 @@ export const operatorReadBackup = read("Operator.ReadBackup", {
   rateClass: "exempt",
 });
 export const operatorReportBackup = write("Operator.ReportBackup", {
+  writes: { none: "It stores the time at which it is applied." },
   request: BackupReportRequest,
   reply: bool,
   access: { requires: "acl:write" },
@@ -126,6 +131,7 @@ export const operatorCheckRollback = leaderRead("Operator.CheckRollback", {
 
 /** Only a Proconsul leader answers this. Its log entry changes no data, so a repeated call is harmless. */
 export const operatorVerify = write("Operator.Verify", {
+  writes: { none: "It changes no stored object." },
   request: VerifyRequest,
   reply: Verification,
   access: { requires: "operator:write" },
@@ -142,6 +148,7 @@ export const operatorFeatureGates = read("Operator.ReadGates", {
   rateClass: "exempt",
 });
 export const operatorSetFeatureGate = write("Operator.WriteGate", {
+  writes: ({ Datacenter, Name }) => namedTargets("feature gate", Datacenter, Name),
   request: FeatureGateWrite,
   reply: FeatureGateSetResponse,
   access: { requires: "operator:write" },
