@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { silentLog } from "../lib/log.ts";
 import { noMetrics } from "../lib/metrics.ts";
-import { area, choice, duration, flag, integerParameter, texts } from "../wire/api/operation.ts";
+import { keylessArea, choice, duration, flag, integerParameter, texts } from "../wire/api/operation.ts";
 import { datacenter } from "../wire/api/parameters.ts";
 import { rpc } from "../wire/api/rpc-operation.ts";
 import { RpcError, write } from "../wire/rpc/method.ts";
@@ -26,7 +26,7 @@ const Request = struct("Request", {
 });
 const Reply = struct("Reply", { Rows: list(str), Total: uint });
 const routes = routesOf(
-  area("Test", "", {
+  keylessArea("Test", "", {
     "/v1/test/{node}/{id}/run": {
       PUT: rpc(
         write("Test.Run", {

@@ -5,6 +5,7 @@ import type { Area, Paths } from "../wire/api/operation.ts";
 import type { Fields } from "../wire/api/rpc-binding.ts";
 import { areas, entriesOf, type Entry } from "../wire/api/table.ts";
 import { bodyTolerance } from "./errors/body-tolerance.ts";
+import { withKeyBlocks } from "./guards/blocked-endpoints.ts";
 import { pathSuffix } from "./request-fields.ts";
 import { jsonResponse } from "./respond.ts";
 import { rpcHandler, type Parser } from "./rpc-handler.ts";
@@ -51,9 +52,8 @@ export function routesOf<P extends Paths>(
 
   for (const entry of entriesOf(area)) {
     const { path, method, operation } = entry;
-    const one = {
-      [method]: guard(operation.permissions, withClearFlags(entry, handlerOf(entry, given[path]?.[method]))),
-    };
+    const handle = withKeyBlocks(entry, handlerOf(entry, given[path]?.[method]));
+    const one = { [method]: guard(operation.permissions, withClearFlags(entry, handle)) };
     const pattern = patternOf(path);
     entries.set(pattern, [...(entries.get(pattern) ?? []), entry]);
 

@@ -1,7 +1,8 @@
 /**
  * ACL matrix: tries every protected route with each level of each permission (no rule, `read`, `write`, `deny`).
  *
- * The expected results come from the API tables, which also generate the permissions in the API reference.
+ * The expected results come from the API tables, which also generate the permissions in the API reference. Each attempt
+ * also compares `acl explain` with the agent's answer.
  */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -115,6 +116,7 @@ async function isAllowed({ method, path }: Entry, one: AccessCase, token: string
   const filled = path.replace(/\{\w+\}/gu, () => names.shift() ?? "");
   const target = one.query === undefined ? filled : `${filled}?${one.query}`;
   const body = await one.body?.(manage);
+  const verdict = await explained(method, target, token);
   const reply = await send({
     method,
     path: target,
@@ -122,11 +124,22 @@ async function isAllowed({ method, path }: Entry, one: AccessCase, token: string
     ...(body === undefined ? {} : { body }),
     readTo: one.readTo,
   });
-  if (reply.status === 403) {
-    expect(reply.text).toContain("Permission denied");
-    return false;
+  if (reply.status === 403) expect(reply.text).toContain("Permission denied");
+  const may = reply.status !== 403 && (one.shows === undefined || reply.text.includes(one.shows));
+
+  // Where the body or the rows select among several permissions, the URL alone leaves the answer open.
+  const isOpen =
+    one.permissions !== undefined || one.shows !== undefined || /^\/v1\/\w+\/register$/u.test(path);
+  if (verdict !== "partly" || !isOpen) {
+    expect({ target, verdict }).toEqual({ target, verdict: may ? "yes" : "no" });
   }
-  return one.shows === undefined || reply.text.includes(one.shows);
+  return may;
+}
+
+async function explained(method: string, path: string, token: string): Promise<string> {
+  const query = new URLSearchParams({ method, path }).toString();
+  const { text } = await send({ method: "GET", path: `/v1/acl/explain?${query}`, token });
+  return (JSON.parse(text) as { readonly Allowed: string }).Allowed;
 }
 
 test("exactly the routes that require permissions have a case in test/support/access-cases.ts", () => {
@@ -151,6 +164,17 @@ test.each(guarded.map((entry) => [`${entry.method} ${entry.path}`, entry] as con
     }
   },
 );
+
+test("the other routes serve a token without permissions, as acl explain says", async () => {
+  const token = await tokenFor(new Map());
+  const denied: string[] = [];
+  for (const { method, path } of entries.filter((entry) => !guarded.includes(entry))) {
+    expect([path, await explained(method, path, token)]).toEqual([path, "yes"]);
+    if ((await send({ method, path, token })).status === 403) denied.push(path);
+  }
+  // No permission would help: the ACL system has its first token, and this one is not from a login.
+  expect(denied).toEqual(["/v1/acl/bootstrap", "/v1/acl/logout"]);
+});
 
 async function tokenWith(rules: string): Promise<string> {
   const made = makeToken(rules, secrets.size);

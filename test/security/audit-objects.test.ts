@@ -297,6 +297,14 @@ test.each([
   ["GET /v1/stream?topic=services&topic=kv:s", undefined, true],
   ["GET /v1/stream?topic=key:s", undefined, false],
   ["GET /v1/snapshot", undefined, true],
+  ["PUT /v1/kv-history/limits", {}, true],
+  ["GET /v1/kv-history/limits", undefined, false],
+  // No mirror has an empty list of sources, or this name.
+  ["PUT /v1/mirror/m", { Prefix: "app/", TargetPrefix: "/secret/" }, true],
+  ["PUT /v1/mirror/m", { Prefix: "secret/", TargetPrefix: "app/" }, false],
+  ["PUT /v1/mirror/m/resume", undefined, true],
+  // The items of this queue are not under the sink's prefix.
+  ["GET /v1/queue/dead/sec", undefined, false],
 ])(
   "the sink for secret/ gets %s %j: %p",
   async (line, body, isLogged) => {

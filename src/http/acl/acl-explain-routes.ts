@@ -21,7 +21,7 @@ import { AclExplainRequest, aclExplainApi } from "../../wire/api/acl-explain.ts"
 import { aclTokenRead } from "../../wire/rpc/acl-methods.ts";
 import type { Infer } from "../../wire/schema/codec.ts";
 import { list } from "../../wire/schema/collections.ts";
-import { AclExplanation } from "../../wire/structs/acl-explanation.ts";
+import { AclExplanation, type AclVerdict } from "../../wire/structs/acl-explanation.ts";
 import type { AclTokenGetRequest, AclTokenResponse } from "../../wire/structs/acl-requests.ts";
 import { requiredPermissions, type AclAlternatives } from "./required-permissions.ts";
 import { readParams } from "../read-params.ts";
@@ -205,19 +205,24 @@ function* explainOne(
   const evaluated = yield* allSliced(
     ways.map((way) => allSliced(way.map((permissionQuery) => explainIn(ruleInput, permissionQuery, target)))),
   );
-  const verdicts =
-    evaluated.find((way) => way.every(({ Allowed }) => Allowed === "yes")) ?? evaluated[0] ?? [];
+  const allowedAt = evaluated.findIndex((way) => way.every(({ Allowed }) => Allowed === "yes"));
+  const at = Math.max(allowedAt, 0);
+  const verdicts = evaluated[at] ?? [];
 
-  const explanations = new Set(verdicts.map((verdict) => verdict.Allowed));
-  const [only = "yes"] = explanations;
   return {
     AccessorID: ruleInput.accessor,
     Asked:
       requested.Right === ""
         ? `${requested.Method} ${requested.Path}`
         : `${requested.Right} ${requested.Name}`.trim(),
-    Allowed: explanations.size > 1 ? "partly" : only,
+    Allowed: combineVerdicts(ways[at] ?? [], verdicts),
     DefaultPolicy: ruleInput.defaultPolicy,
     Rights: verdicts,
   };
+}
+
+function combineVerdicts(needed: AclAlternatives[number], verdicts: readonly AclVerdict[]): string {
+  if (verdicts.some(({ Allowed }, at) => Allowed !== "yes" && needed[at]?.isRequired === true)) return "no";
+  const [only = "yes", ...others] = new Set(verdicts.map(({ Allowed }) => Allowed));
+  return others.length > 0 ? "partly" : only;
 }

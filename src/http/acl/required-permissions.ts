@@ -7,12 +7,13 @@
 import { isPlain } from "../../acl/rules/blocks.ts";
 import { needs } from "../../acl/rules/authorizer.ts";
 import type { PermissionQuery } from "../../acl/rules/explain.ts";
+import { sequencePrefix } from "../../domain/sequence-keys.ts";
 import { unreachable } from "../../lib/assert.ts";
 import { displayText, utf8ByteString } from "../../lib/bytes/byte-string.ts";
 import type { Permission } from "../../wire/acl/permission.ts";
 import { findOperation, type FoundOperation } from "../../wire/api/find-operation.ts";
-import { rawParam } from "../paging.ts";
-import { decodePath } from "../types.ts";
+import { namedKeys, type NamedKey } from "../kv/named-keys.ts";
+import { decodePath, QueryParams } from "../types.ts";
 
 export interface ExplainedRequest {
   readonly method: string;
@@ -29,29 +30,50 @@ export interface ExplainedRequest {
   readonly keyListPolicy: boolean;
 }
 
+export interface NeededPermission extends PermissionQuery {
+  /** The request gets nothing unless the permission covers all these names. Others only filter its results. */
+  readonly isRequired?: boolean;
+}
+
 /** Alternative sets of permissions. A request is allowed if all permissions of any one set are granted. */
-export type AclAlternatives = readonly (readonly PermissionQuery[])[];
+export type AclAlternatives = readonly (readonly NeededPermission[])[];
 
 /** Returns the permissions that a request needs (none if public), or `undefined` for an unknown path or method. */
 export function requiredPermissions(request: ExplainedRequest): AclAlternatives | undefined {
-  const [path = "", search = ""] = request.path.split("?", 2);
+  const [, path = "", search = ""] = /^([^?]*)\??(.*)$/su.exec(request.path) ?? [];
   const operation = findOperation(request.method, path);
   if (operation === undefined) return undefined;
-  const flags = new Set(search.split("&").map((part) => part.split("=", 1)[0]));
   if (operation.hasPeers && /(?:^|&)peer=[^&]/u.test(search)) {
     return importedReadPermissions(operation.permissions);
   }
-  const isTree = flags.has("recurse") || flags.has("keys") || flags.has("deleted");
-  const inPath = operation.names["key"];
-  const inQuery = path.startsWith("/v1/kv-history/") ? rawParam(search, "key") : undefined;
-  const keyName = inPath === undefined ? inQuery : decodePath(inPath);
-  const requests = operation.permissions.map((permission) =>
-    permissionQueryFor(permission, { request, operation, isTree, keyName }),
-  );
-  const key = requests.find(({ permission }) => permission === "key:read");
-  const isListed = isTree && request.keyListPolicy && key !== undefined;
-  if (isListed) return [[{ ...key, permission: "key:list", names: "one" }, ...requests]];
-  return [requests, ...ownerPermissions(request, operation, requests).map((one) => [one])];
+
+  const { keys: reach, names, permissions } = operation;
+  const keys = reach === "none" ? [] : namedKeys(reach, decodePath(names["key"] ?? ""), search);
+  const topics = reach !== "none" && reach.in === "topics" ? new QueryParams(search).all("topic") : [];
+  const hasOnlyKeyTopics = topics.length > 0 && topics.length === keys.length;
+  const needed = permissions.flatMap((permission) => {
+    if (keys.length === 0 || needs[permission].resource !== "key") {
+      return hasOnlyKeyTopics ? [] : neededPermission(permission, request, operation);
+    }
+    const all = keys.flatMap((key) => keyPermissions(permission, key));
+    return all.filter((one) => request.keyListPolicy || one.permission !== "key:list");
+  });
+  const owners = ownerPermissions(request, operation, needed);
+  return owners.length === 1 ? [owners] : [needed, ...owners.map((one) => [one])];
+}
+
+function keyPermissions(
+  permission: Permission,
+  { key, extent, needsNoList }: NamedKey,
+): readonly NeededPermission[] {
+  const one = { permission, name: key, names: "one" } as const;
+  if (extent === "key" || extent === "item") return [one];
+  if (permission === "key:write") return [{ ...one, names: "all", isRequired: true }];
+
+  const name = extent === "prefix" ? key : sequencePrefix(key);
+  if (extent === "queue") return [key, name].map((each) => ({ ...one, name: each, isRequired: true }));
+  const rows = { permission, name, names: "all" } as const;
+  return needsNoList === true ? [rows] : [{ ...one, permission: "key:list", isRequired: true }, rows];
 }
 
 /** Returns the permissions that each suffice, for a route that lists those of both a node and a service. */
@@ -65,7 +87,7 @@ function ownerPermissions(
 
   const id = names["id"];
   const service = id === undefined ? name || undefined : checkService(displayText(decodePath(id)));
-  if (service === undefined) return id === undefined ? listed : [];
+  if (service === undefined) return listed;
   return service === ""
     ? listed.filter(({ permission }) => permission === "node:write")
     : [{ permission: "service:write", name: service, names: "one" }];
@@ -79,27 +101,27 @@ function importedReadPermissions(permissions: readonly Permission[]): AclAlterna
   ];
 }
 
-interface RouteContext {
-  readonly request: ExplainedRequest;
-  readonly operation: FoundOperation;
-  readonly isTree: boolean;
-  readonly keyName: string | undefined;
-}
-
-function permissionQueryFor(
+function neededPermission(
   permission: Permission,
-  { request, operation, isTree, keyName }: RouteContext,
-): PermissionQuery {
+  request: ExplainedRequest,
+  operation: FoundOperation,
+): NeededPermission {
+  // These routes need each of their permissions. Elsewhere, the rows or the body may select among them.
+  const isRequired =
+    operation.path === "/v1/internal/ui/metrics-proxy/{path}" ||
+    operation.permissions.some((one) => needs[one].resource === "operator");
   const { resource } = needs[permission];
-  if (resource !== "intention" && isPlain(resource)) return { permission, name: "", names: "one" };
-  if (resource === "key" && keyName !== undefined) {
-    return { permission, name: keyName, names: isTree ? "all" : "one" };
+  if (resource !== "intention" && isPlain(resource)) {
+    return { permission, name: "", names: "one", isRequired };
   }
-  const name = nameFor(permission, request, operation) ?? (request.name === "" ? undefined : request.name);
-  if (name !== undefined) {
-    return { permission, name: resource === "key" ? utf8ByteString(name) : name, names: "one" };
+
+  const inPath = nameFor(permission, request, operation);
+  if (inPath !== undefined) return { permission, name: inPath, names: "one", isRequired: true };
+  if (request.name === "") {
+    return { permission, name: "", names: permission.endsWith(":write") ? "any" : "all", isRequired };
   }
-  return { permission, name: "", names: permission.endsWith(":write") ? "any" : "all" };
+  const name = resource === "key" ? utf8ByteString(request.name) : request.name;
+  return { permission, name, names: "one", isRequired };
 }
 
 function nameFor(

@@ -116,7 +116,7 @@ class AuditedHttpRequest implements AuditedRequest {
   }
 
   get keys(): AuditedRequest["keys"] {
-    return reachedKeys(this.#path, this.#request.search);
+    return reachedKeys(this.#request);
   }
   get remoteAddress(): string {
     return remoteOf(this.#request);

@@ -8,6 +8,7 @@ import { kvVerb } from "../../domain/kv-verbs.ts";
 import { displayText, type ByteString } from "../../lib/bytes/byte-string.ts";
 import type { AuditedObject } from "../../ports/audit.ts";
 import { leaseRegister } from "../../wire/leases/methods.ts";
+import { mirrorWrite } from "../../wire/mirrors/methods.ts";
 import { namespaceWrite, txnApplyAcross, txnReadAcross } from "../../wire/namespaces/methods.ts";
 import { overrideApply, overrideApplyNode } from "../../wire/overrides/methods.ts";
 import type { OverrideRequest } from "../../wire/overrides/structs.ts";
@@ -26,6 +27,7 @@ import type { AclToken } from "../../wire/structs/acl.ts";
 import { nameOfEntry, type ConfigEntry } from "../../wire/structs/config/entry.ts";
 import { kvsApplyBatch, txnApplyExtended, txnReadExtended } from "../../wire/txn/methods.ts";
 import type { TxnOp, TxnOperations, TxnResponse } from "../../wire/txn/structs.ts";
+import { targetOf } from "../mirrors/target.ts";
 
 /** `reply` is absent before the call, and after one that failed. */
 type Describe<Q, R> = (args: Q, reply: R | undefined) => Iterable<AuditedObject>;
@@ -115,6 +117,9 @@ const keyRows = [
   }),
   row(kvsSetHistoryRule, ({ Rule }) => [
     { verb: "set-history-rule", kind: "key-prefix", name: displayText(Rule.Prefix) },
+  ]),
+  row(mirrorWrite, ({ Mirror }) => [
+    { verb: "mirror", kind: "key-prefix", name: displayText(targetOf(Mirror)) },
   ]),
   row(methods.sessionApply, ({ Op: verb, Session }, id) => [
     { verb, kind: "session", name: Session.Name, id, node: Session.Node },

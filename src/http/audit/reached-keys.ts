@@ -1,27 +1,40 @@
-/** Finds the keys that a request reaches beyond its path, so that a sink for a key prefix gets it. */
-import { displayText } from "../../lib/bytes/byte-string.ts";
+/** Finds the keys that a request reaches, so that a sink for a key prefix gets it. */
+import { parentOfSequenceKey, sequencePrefix } from "../../domain/sequence-keys.ts";
+import { displayText, type ByteString } from "../../lib/bytes/byte-string.ts";
+import { once } from "../../lib/once.ts";
 import type { AuditedCall, KeyRange } from "../../ports/audit.ts";
-import { parseFurtherClaim } from "../../wire/queues/acknowledgement.ts";
-import { keyedRoutes } from "../guards/blocked-endpoints.ts";
-import { rawParam } from "../paging.ts";
-import { HttpError, QueryParams } from "../types.ts";
+import { keyEntries } from "../../wire/api/table.ts";
+import { namedKeys, type NamedKey } from "../kv/named-keys.ts";
+import { suffixOf } from "../scheduling/route-scheduling.ts";
+import { patternOf } from "../table-routes.ts";
+import { decodePath, HttpError, type HttpRequest } from "../types.ts";
 
-const kvPrefix = "/v1/kv/";
-const keyedPrefixes = keyedRoutes.map((route) => route.replace("{key}", ""));
-/** Parameters that make the key of `/v1/kv/` a prefix. */
-const listParameters = ["recurse", "keys", "match", "locked", "summary", "deleted"];
-/** By kind of stream topic: true if its argument is a prefix. */
-const keyTopics: ReadonlyMap<string, boolean> = new Map([
-  ["key", false],
-  ["kv", true],
-  ["folder", true],
-  ["locks", true],
-]);
+const allKeys: readonly KeyRange[] = [{ key: "", isPrefix: true }];
 
-/** `path` is decoded. */
-export function reachedKeys(path: string, search: string): AuditedCall["keys"] {
+/** A path with a suffix, such as `/pause`, precedes the one without. */
+const operations = once(() =>
+  keyEntries()
+    .map(({ method, path, keys }) => ({ method, keys, pattern: patternOf(path), suffix: suffixOf(path) }))
+    .toSorted((one, other) => other.suffix.length - one.suffix.length),
+);
+
+export function reachedKeys({
+  method,
+  path: sent,
+  search,
+}: Pick<HttpRequest, "method" | "path" | "search">): AuditedCall["keys"] {
+  const path = decodePath(sent);
+  const found = operations().find(
+    ({ method: declared, pattern, suffix }) =>
+      declared === method &&
+      (pattern.endsWith("/") ? path.startsWith(pattern) && path.endsWith(suffix) : path === pattern),
+  );
+  if (found === undefined) return undefined;
+  if (found.keys.in === "body") return "in body";
+  if (found.keys.in === "all") return allKeys;
+
   try {
-    return keysOf(path, search);
+    return namedKeys(found.keys, path.slice(found.pattern.length) as ByteString, search).map(rangeOf);
   } catch (error) {
     // The handler refuses this query too.
     if (error instanceof HttpError) return undefined;
@@ -29,47 +42,11 @@ export function reachedKeys(path: string, search: string): AuditedCall["keys"] {
   }
 }
 
-function keysOf(path: string, search: string): AuditedCall["keys"] {
-  if (path.startsWith(kvPrefix)) return listedKeys(path.slice(kvPrefix.length), search);
-
-  switch (path) {
-    case "/v1/txn":
-    case "/v1/kv-batch":
-    case "/v1/kv-history/rule":
-      return "in body";
-    case "/v1/snapshot":
-      return [{ key: "", isPrefix: true }];
-    case "/v1/stream":
-      return new QueryParams(search).all("topic").flatMap(topicKeys);
-    case "/v1/kv-history/revert":
-    case "/v1/kv-history/purge": {
-      const key = rawParam(search, "key");
-      const isPrefix = new QueryParams(search).has("recurse");
-      return key === undefined ? undefined : [{ key: displayText(key), isPrefix }];
-    }
-    default: {
-      const route = keyedPrefixes.find((one) => path.startsWith(one));
-      if (route === undefined) return undefined;
-      const [key, query] = [path.slice(route.length), new QueryParams(search)];
-      const further = query.all("also").flatMap((text) => parseFurtherClaim(key, text) ?? []);
-      return [
-        { key, isPrefix: query.has("recurse") },
-        ...further.map(({ Key }) => ({ key: Key, isPrefix: false })),
-      ];
-    }
-  }
-}
-
-function listedKeys(key: string, search: string): readonly KeyRange[] | undefined {
-  if (search === "") return undefined;
-  const query = new QueryParams(search);
-  // Without a key, a false flag lists too.
-  const isList = listParameters.some((name) => query.has(name) || (key === "" && query.isFalse(name)));
-  return isList ? [{ key, isPrefix: true }] : undefined;
-}
-
-function topicKeys(topic: string): readonly KeyRange[] {
-  const [kind = ""] = topic.split(":", 1);
-  const isPrefix = keyTopics.get(kind);
-  return isPrefix === undefined ? [] : [{ key: topic.slice(kind.length + 1), isPrefix }];
+function rangeOf({ key, extent }: NamedKey): KeyRange {
+  const text = displayText(key);
+  if (extent === "key" || extent === "prefix") return { key: text, isPrefix: extent === "prefix" };
+  const queue = extent === "item" ? parentOfSequenceKey(text) : text;
+  return queue === undefined
+    ? { key: text, isPrefix: false }
+    : { key: sequencePrefix(queue), isPrefix: true };
 }

@@ -106,6 +106,35 @@ test("a block of all keys covers each route of ours that needs a permission on k
   expect([...open].sort()).toEqual(["/v1/txn", "/v1/mirrors/feeds", "/v1/operator/external-checks"].sort());
 });
 
+test("an operation declares keys if it needs a permission on them, or has one in its URL", () => {
+  const undeclared = entries.filter(({ path, operation: { permissions, keys = "none", query = {} } }) => {
+    const isKeyed =
+      permissions.some((one) => one.startsWith("key:")) || path.includes("{key}") || "key" in query;
+    return isKeyed && keys === "none";
+  });
+  expect(undeclared.map(({ path }) => path)).toEqual([]);
+});
+
+test.each([
+  ["PUT", "/v1/txn"],
+  ["GET", "/v1/snapshot"],
+  ["GET", "/v1/kv/?recurse"],
+  ["DELETE", "/v1/kv/sec?recurse"],
+  ["GET", "/v1/stream?topic=kv:&topic=locks"],
+  ["PUT", "/v1/kv-history/limits"],
+  ["GET", "/v1/mirrors/feeds?folder=secret/"],
+  ["PUT", "/v1/mirror/m/pause"],
+  ["GET", "/v1/activity"],
+])("a block of some keys leaves %s %s open", async (method, target) => {
+  expect((await blocking(["/v1/kv/secret/"])(method, target)).body).not.toBe(blockedText);
+});
+
+test("a block of all keys leaves the settings of their history open", async () => {
+  for (const name of ["limits", "rule"]) {
+    expect((await blocking(["/v1/kv/"])("PUT", `/v1/kv-history/${name}`)).body).not.toBe(blockedText);
+  }
+});
+
 test.each<[string, (key: string) => unknown]>([
   ["GET locks/KEY", () => ""],
   ["PUT barrier/KEY?session=a&count=1", () => ""],

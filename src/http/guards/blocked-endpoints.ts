@@ -1,37 +1,13 @@
 /** Matches paths against `http_config.block_endpoints`, and extends a block of keys to Proconsul's own routes. */
 import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
 import type { Log } from "../../lib/log.ts";
-import type { TablePath } from "../../wire/api/table.ts";
-import { blockedText, decodePath, HttpError, type HttpContext } from "../types.ts";
+import { keyEntries, type Entry } from "../../wire/api/table.ts";
+import { namedKeys } from "../kv/named-keys.ts";
+import { blockedText, decodePath, HttpError, type HttpContext, type Route } from "../types.ts";
 
 const kvPrefix = "/v1/kv/";
 
-/** Consul's other routes to keys. As in Consul, only their own entries block them. */
-const consulRoutes: readonly TablePath[] = ["/v1/txn", "/v1/snapshot"];
-
-/** Routes whose path ends with a key. They are blocked for the blocked keys. */
-export const keyedRoutes: readonly TablePath[] = [
-  "/v1/locks/{key}",
-  "/v1/barrier/{key}",
-  "/v1/queue/claim/{key}",
-  "/v1/queue/ack/{key}",
-  "/v1/queue/release/{key}",
-  "/v1/queue/status/{key}",
-  "/v1/queue/settings/{key}",
-  "/v1/queue/dead/{key}",
-  "/v1/queue/retry/{key}",
-];
-
-/** Routes that are blocked with all keys. Under a narrower block, their writes call `refuseBlockedKey`. */
-const unkeyedRoutes: readonly TablePath[] = [
-  "/v1/kv-batch",
-  "/v1/kv-history/revert",
-  "/v1/kv-history/purge",
-  "/v1/mirror/{name}",
-  "/v1/activity",
-];
-
-const fixedPart = (route: TablePath): string => route.replace(/\{.*/u, "");
+const fixedPart = (route: string): string => route.replace(/\{.*/u, "");
 
 /** A prefix may be written decoded or percent-encoded. */
 function asBytes(prefixes: readonly string[]): string[] {
@@ -44,15 +20,20 @@ export function blockedKeysOf(prefixes: readonly string[]): readonly string[] {
   return [...new Set(paths.map((one) => one.slice(kvPrefix.length)))];
 }
 
+/** A route with its key in the path is blocked for these keys. Others are blocked as a whole only with all keys. */
+function pathsToKeys(blocked: readonly string[]): readonly string[] {
+  return keyEntries().flatMap(({ path, keys }) => {
+    // A stream may have topics of other rows.
+    if (keys.unblocked !== undefined || keys.in === "topics") return [];
+    if (keys.in === "path") return blocked.map((key) => fixedPart(path) + key);
+    return blocked.includes("") ? fixedPart(path) : [];
+  });
+}
+
 /** Tests a path both as it was sent and decoded, since handlers decode it. */
 export function prefixMatcher(prefixes: readonly string[]): (path: string) => boolean {
   if (prefixes.length === 0) return () => false;
-  const keys = blockedKeysOf(prefixes);
-  const bytePrefixes = [
-    ...asBytes(prefixes),
-    ...keyedRoutes.flatMap((route) => keys.map((key) => fixedPart(route) + key)),
-    ...(keys.includes("") ? unkeyedRoutes.map(fixedPart) : []),
-  ];
+  const bytePrefixes = [...new Set([...asBytes(prefixes), ...pathsToKeys(blockedKeysOf(prefixes))])];
   return (path) => {
     const decoded = decodePath(path);
     return (
@@ -72,11 +53,28 @@ export function refuseBlockedKey(
   }
 }
 
+/** Rejects a request whose query names a blocked key. A read of a shorter prefix passes, as under `/v1/kv/`. */
+export function withKeyBlocks(
+  { method, operation: { keys = "none" } }: Entry,
+  handle: Route["handle"],
+): Route["handle"] {
+  if (keys === "none" || keys.in === "path" || keys.unblocked !== undefined) return handle;
+  return (request, context) => {
+    if ((context.blockedKeys?.length ?? 0) > 0) {
+      for (const { key, extent } of namedKeys(keys, decodePath(request.rest), request.search)) {
+        refuseBlockedKey(context, key, extent !== "key" && method !== "GET");
+      }
+    }
+    return handle(request, context);
+  };
+}
+
 export function warnOfOpenKeyRoutes(prefixes: readonly string[], log: Log): void {
+  if (blockedKeysOf(prefixes).length === 0) return;
   const isBlocked = prefixMatcher(prefixes);
-  const open = consulRoutes.filter((route) => !isBlocked(route));
-  if (open.length === 0 || blockedKeysOf(prefixes).length === 0) return;
+  const open = keyEntries().filter(({ path, keys }) => keys.unblocked === "as in Consul" && !isBlocked(path));
+  if (open.length === 0) return;
   log.warn("other routes still reach the keys in http_config.block_endpoints: block them too, or use ACLs", {
-    routes: open.join(" "),
+    routes: [...new Set(open.map(({ path }) => path))].join(" "),
   });
 }

@@ -20,7 +20,6 @@ import {
 } from "../../wire/kv/history.ts";
 import { parseBody } from "../request-fields.ts";
 import { parseHistoryLimitsBody, parseHistoryRuleBody } from "./kv-history-limits.ts";
-import { refuseBlockedKey } from "../guards/blocked-endpoints.ts";
 import { refuseClimbingKeys } from "./climbing-keys.ts";
 import { checkKeyName, missingKey, refuseConflicts, refuseTtl } from "./kv-params.ts";
 import { rawValueResponse } from "./kv-raw.ts";
@@ -110,7 +109,6 @@ function parseRevert(
 ): Partial<KeyRevertRequest> | Promise<Partial<KeyRevertRequest>> {
   const { query } = request;
   const Key = keyParam(request);
-  refuseBlockedKey(context, Key);
   checkKeyName(Key, context);
   refuseTtl(request);
   const CAS = query.has("cas");
@@ -125,9 +123,7 @@ function parseRevert(
 
 function parsePurge(request: RoutedRequest): Partial<KeyPurgeRequest> {
   const IsPrefix = request.query.has("recurse");
-  const Key = keyParam(request, IsPrefix);
-  refuseBlockedKey(request.context, Key, IsPrefix);
-  return { Key, IsPrefix };
+  return { Key: keyParam(request, IsPrefix), IsPrefix };
 }
 
 async function parseLimits(request: RoutedRequest): Promise<{ readonly Limits: KeyHistoryLimits }> {

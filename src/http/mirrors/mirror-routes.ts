@@ -9,6 +9,7 @@ import { decodeStrictly, pathSuffix } from "../request-fields.ts";
 import { parseJson } from "../respond.ts";
 import { routesOf } from "../table-routes.ts";
 import { HttpError, type Route, type RoutedRequest } from "../types.ts";
+import { targetOf } from "./target.ts";
 
 const bodyBytesMax = 512 * 1024;
 
@@ -20,7 +21,7 @@ async function parseWrite(received: RoutedRequest): Promise<Addressed<Partial<Mi
   if (given.Name !== "" && given.Name !== Name) {
     throw new HttpError(status, `${text}: the names in the URL and in the body differ`);
   }
-  refuseBlockedKey(request.context, (given.TargetPrefix || given.Prefix).replace(/^\/+/u, ""), true);
+  refuseBlockedKey(request.context, targetOf(given), true);
   const [CAS, cas] = [request.query.has("cas"), request.query.get("cas")];
   if (CAS && !/^\d{1,15}$/u.test(cas)) throw new HttpError(400, `Invalid cas ${JSON.stringify(cas)}`);
   return new Addressed(request, { Mirror: { ...given, Name }, CAS, ModifyIndex: Number(cas) });

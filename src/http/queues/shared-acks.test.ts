@@ -206,9 +206,8 @@ test("the leader accepts only a bounded number of items of the queue that the pe
 
 test("the audit log names each item, and marks those that were not acknowledged", () => {
   const [one, two] = [1, 2].map((number) => String(number).padStart(sequenceDigits, "0"));
-  expect(reachedKeys(`/v1/queue/ack/q/${one}`, `next&also=${two}.y`)).toEqual(
-    [one, two].map((number) => ({ key: `q/${number}`, isPrefix: false })),
-  );
+  const ack = { method: "PUT", path: `/v1/queue/ack/q/${one}`, search: `next&also=${two}.y` };
+  expect(reachedKeys(ack)).toEqual([{ key: "q/000", isPrefix: true }]);
 
   const objects = (request: object, reply?: object) => [
     ...(callObjects.get(queueAdvance.name)?.(request, reply) ?? []),

@@ -1,18 +1,13 @@
 import type { ApiPath } from "../../wire/api/table.ts";
 import { kindRows } from "../../wire/structs/config/kinds.ts";
 
-/** Returns the paths that list the rows of a topic, or none for an unknown topic. */
+/** Returns the paths that list the rows of a topic, or none for an unknown topic or one of keys. */
 export function pathsOfTopic(topic: string): readonly ApiPath[] {
   const [kind = ""] = topic.split(":", 1);
   // The topic is already decoded.
   const argument = topic.slice(kind.length + 1).replaceAll("%", "%25");
 
   switch (kind) {
-    case "kv":
-    case "key":
-    case "folder":
-    case "locks":
-      return [`/v1/kv/${argument}`];
     case "health":
       return [`/v1/health/service/${argument}`];
     case "checks":

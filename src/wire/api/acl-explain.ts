@@ -5,7 +5,7 @@ import { struct } from "../schema/struct.ts";
 import { AclExplanation } from "../structs/acl-explanation.ts";
 import { AclRecording } from "../structs/acl-recording.ts";
 import { recordingDetails } from "./details/acl.ts";
-import { area, duration, flag, nothing, text, integerParameter } from "./operation.ts";
+import { keylessArea, duration, flag, nothing, text, integerParameter } from "./operation.ts";
 import { consistency, datacenter } from "./parameters.ts";
 
 /** An access check: either a permission and a name, or a method and a path. */
@@ -27,7 +27,7 @@ const about = {
   ...consistency,
 } as const;
 
-export const aclExplainApi = area(
+export const aclExplainApi = keylessArea(
   "ACL explanations",
   "Explains why a request is allowed or denied. A Proconsul extension; see [ACL rules](../secure/acl.md#troubleshoot-permission-denied-errors).",
   {
@@ -62,7 +62,7 @@ export const aclExplainApi = area(
   },
 );
 
-export const aclRecordApi = area(
+export const aclRecordApi = keylessArea(
   "ACL recording",
   "Records the permissions that a token uses. A Proconsul extension; see [ACL rules](../secure/acl.md#generate-a-policy-from-recorded-requests).",
   {

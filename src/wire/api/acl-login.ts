@@ -13,11 +13,11 @@ import {
 } from "../structs/acl-login.ts";
 import { AclLoginParams } from "../structs/acl-requests.ts";
 import { authMethodDetails } from "./details/auth-method.ts";
-import { area, text } from "./operation.ts";
+import { keylessArea, text } from "./operation.ts";
 import { datacenter, reads } from "./parameters.ts";
 import { parsedRpc, rpc } from "./rpc-operation.ts";
 
-export const aclLoginApi = area(
+export const aclLoginApi = keylessArea(
   "Login and auth methods",
   "Issues tokens to applications and users that authenticate through an auth method; see [Auth methods](../secure/auth-methods.md).",
   {

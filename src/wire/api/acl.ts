@@ -21,7 +21,7 @@ import {
   AclTokenExpanded,
 } from "../structs/acl-requests.ts";
 import { tokenDetails, policyDetails } from "./details/acl.ts";
-import { area, flag, text } from "./operation.ts";
+import { keylessArea, flag, text } from "./operation.ts";
 import { datacenter, reads } from "./parameters.ts";
 import { parsedRpc, rpc, servedBy } from "./rpc-operation.ts";
 
@@ -39,7 +39,7 @@ const deletion = (what: string) =>
 const withoutNulls = <T>(rows: readonly (T | null)[] | null): readonly T[] =>
   rows?.includes(null) === true ? rows.filter((row) => row !== null) : ((rows ?? []) as readonly T[]);
 
-export const aclTokenApi = area(
+export const aclTokenApi = keylessArea(
   "Tokens",
   "A request that presents a token's secret has the permissions of the token's policies and roles; see [ACLs](../secure/acl.md).",
   {
@@ -139,7 +139,7 @@ export const aclTokenApi = area(
   },
 );
 
-export const aclPolicyApi = area(
+export const aclPolicyApi = keylessArea(
   "Policies and roles",
   "A policy is a set of ACL rules. A role is a set of policies that tokens can share.",
   {
@@ -246,7 +246,7 @@ export const aclPolicyApi = area(
   },
 );
 
-export const aclTemplateApi = area(
+export const aclTemplateApi = keylessArea(
   "Templated policies",
   "A templated policy is a built-in set of rules that tokens and roles list in `TemplatedPolicies`; see [ACLs](../secure/acl.md#templated-policies).",
   {

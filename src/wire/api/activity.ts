@@ -21,6 +21,7 @@ const selectors = {
 } as const;
 
 const shared = {
+  keys: { in: "results" },
   reportsConsistency: true,
   errors: [codes.invalidActivity],
 } as const;
@@ -62,6 +63,7 @@ export const activityApi = area("Activity", introduction, {
   "/v1/health/timelines": {
     GET: rpc(healthTimelines, {
       summary: "Summarizes an hour of each service's health.",
+      keys: "none",
       details: `* \`Statuses\` has 30 letters, one for the worst status in each two minutes, oldest first: \`p\`assing, \`w\`arning,
   \`c\`ritical, or \`u\`nknown where the history of a check no longer reaches.
 * \`RecentChanges\` counts the status changes of the most changeable check in the last ten minutes.

@@ -11,6 +11,7 @@ import { serviceRegistrationDetails } from "./details/services.ts";
 import { streamDetails } from "./details/stream.ts";
 import {
   area,
+  keylessArea,
   bytesOf,
   choice,
   duration,
@@ -46,7 +47,7 @@ const maintenance = {
   reason: text("Reason shown on the maintenance check."),
 } as const;
 
-export const agentApi = area("Agent", "Status and control of the agent that receives the request.", {
+export const agentApi = keylessArea("Agent", "Status and control of the agent that receives the request.", {
   "/v1/agent/self": {
     GET: {
       summary: "Reads the agent's configuration, gossip member entry, coordinate and statistics.",
@@ -172,7 +173,7 @@ export const agentApi = area("Agent", "Status and control of the agent that rece
   },
 });
 
-export const agentTokenApi = area(
+export const agentTokenApi = keylessArea(
   "Agent tokens",
   "ACL tokens that the agent uses for its own requests, and for requests without a token.",
   {
@@ -190,7 +191,7 @@ export const agentTokenApi = area(
   },
 );
 
-export const agentServiceApi = area(
+export const agentServiceApi = keylessArea(
   "Agent services",
   "The agent syncs its services to the catalog, and restores any that are removed there (anti-entropy).",
   {
@@ -298,7 +299,7 @@ const report = (status: string) =>
     },
   }) as const;
 
-export const agentCheckApi = area(
+export const agentCheckApi = keylessArea(
   "Agent checks",
   "A check belongs to the node or to one of the agent's services.",
   {
@@ -346,7 +347,7 @@ export const agentCheckApi = area(
   },
 );
 
-export const eventApi = area(
+export const eventApi = keylessArea(
   "Events",
   "User events are short messages gossiped to all agents. They may be lost or delivered twice.",
   {
@@ -382,6 +383,7 @@ export const streamApi = area("Change stream", "A Proconsul extension.", {
     GET: {
       ...servedBy(streamRead),
       summary: "Streams the current state and all later changes as server-sent events.",
+      keys: { in: "topics" },
       details: streamDetails,
       query: {
         topic: texts(
@@ -402,7 +404,7 @@ export const streamApi = area("Change stream", "A Proconsul extension.", {
   },
 });
 
-export const securityApi = area("Security", "See [Hardening](../secure/checklist.md).", {
+export const securityApi = keylessArea("Security", "See [Hardening](../secure/checklist.md).", {
   "/v1/agent/security": {
     GET: {
       summary: "Reports weaknesses in the agent's security configuration. A Proconsul extension.",
@@ -414,7 +416,7 @@ export const securityApi = area("Security", "See [Hardening](../secure/checklist
   },
 });
 
-export const profileApi = area(
+export const profileApi = keylessArea(
   "Profiling",
   "Profiles for `go tool pprof` and compatible tools. Requires `enable_debug` if ACLs are disabled.",
   {

@@ -31,7 +31,7 @@ import {
   serviceSummaryDetails,
   stickyDetails,
 } from "./details/services.ts";
-import { area, flag, plain, text, texts } from "./operation.ts";
+import { keylessArea, flag, plain, text, texts } from "./operation.ts";
 import {
   cached,
   centralConfig,
@@ -113,7 +113,7 @@ const instanceList = {
   },
 } as const;
 
-export const catalogApi = area(
+export const catalogApi = keylessArea(
   "Catalog",
   "The nodes, services and checks of a datacenter. Services that have a local agent register there: see " +
     "[Agent services](#agent-services).",
@@ -236,7 +236,7 @@ const checkList = {
   },
 } as const;
 
-export const healthApi = area("Health", "Health checks and service health across a datacenter.", {
+export const healthApi = keylessArea("Health", "Health checks and service health across a datacenter.", {
   "/v1/health/service/{service}": {
     GET: {
       ...servedBy(healthServiceNodes),
@@ -294,7 +294,7 @@ export const healthApi = area("Health", "Health checks and service health across
   },
 });
 
-export const explainApi = area("Service ownership", "A Proconsul extension.", {
+export const explainApi = keylessArea("Service ownership", "A Proconsul extension.", {
   "/v1/explain/service/{node}/{id}": {
     GET: {
       summary:
@@ -311,7 +311,7 @@ export const explainApi = area("Service ownership", "A Proconsul extension.", {
 const shortRows = "Returns summary rows, as in the [change stream](../build/watches.md#change-stream).";
 const lists = { ...reads, ...peer, ...filter, ...pages } as const;
 
-export const uiApi = area(
+export const uiApi = keylessArea(
   "Web UI",
   "Internal endpoints for the web UI. Other clients should use the catalog and health endpoints.",
   {
@@ -384,7 +384,7 @@ export const uiApi = area(
 
 export const metricsProxyPath = "/v1/internal/ui/metrics-proxy/";
 
-export const uiMetricsApi = area(
+export const uiMetricsApi = keylessArea(
   "UI metrics proxy",
   "The web UI reads chart data from an external metrics server through this proxy.",
   {

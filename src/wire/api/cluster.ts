@@ -47,14 +47,23 @@ import {
   ReplicationPause,
 } from "../structs/operator.ts";
 import { UsageResponse } from "./responses.ts";
-import { area, choice, flag, nothing, text, integerParameter, type Operation } from "./operation.ts";
+import {
+  area,
+  keylessArea,
+  choice,
+  flag,
+  nothing,
+  text,
+  integerParameter,
+  type Operation,
+} from "./operation.ts";
 import { consistency, datacenter, reads } from "./parameters.ts";
 import { parsedRpc, rpc, servedBy, servedWith } from "./rpc-operation.ts";
 import { RollbackVerdict } from "../structs/quorum.ts";
 
 const nonBlockingReads = { ...datacenter, ...consistency } as const;
 
-export const statusApi = area("Status", "The Raft leader and peers of a datacenter.", {
+export const statusApi = keylessArea("Status", "The Raft leader and peers of a datacenter.", {
   "/v1/status/leader": {
     GET: rpc(statusLeader, {
       summary: "Returns the leader's address, or an empty string if there is no leader.",
@@ -71,7 +80,7 @@ export const statusApi = area("Status", "The Raft leader and peers of a datacent
   },
 });
 
-export const operatorApi = area(
+export const operatorApi = keylessArea(
   "Operator",
   "Raft membership, autopilot, usage and feature gates of a datacenter.",
   {
@@ -231,7 +240,7 @@ export const operatorApi = area(
 const relay = {
   "relay-factor": integerParameter("Also relays responses through this many other nodes, 0 to 5."),
 } as const;
-const keyChange = (kind: string, summary: string): Operation => ({
+const keyChange = (kind: string, summary: string): Omit<Operation, "keys"> => ({
   summary,
   ...servedWith(internalKeyringOperation, { Operation: kind }),
   query: relay,
@@ -239,7 +248,7 @@ const keyChange = (kind: string, summary: string): Operation => ({
   response: nothing,
 });
 
-export const keyringApi = area(
+export const keyringApi = keylessArea(
   "Keyring",
   "Gossip encryption keys. Operations apply to all gossip pools of the cluster.",
   {
@@ -261,6 +270,7 @@ export const snapshotApi = area("Snapshots", "Backup and restore of the complete
   "/v1/snapshot": {
     GET: {
       summary: "Saves a snapshot.",
+      keys: { in: "all", unblocked: "as in Consul" },
       permissions: ["acl:write"],
       tenancy: "cluster",
       query: { ...datacenter, stale: consistency.stale },
@@ -269,6 +279,7 @@ export const snapshotApi = area("Snapshots", "Backup and restore of the complete
     },
     PUT: {
       summary: "Restores a snapshot, replacing the current state.",
+      keys: { in: "all", unblocked: "as in Consul" },
       permissions: ["acl:write"],
       tenancy: "cluster",
       query: {
@@ -292,7 +303,7 @@ the machines that have tokens in the snapshot but are not members, and the token
 
 const segment = { segment: text("Filters by network segment.") } as const;
 
-export const coordinateApi = area(
+export const coordinateApi = keylessArea(
   "Coordinates",
   "Network coordinates, which estimate the round-trip time between nodes.",
   {

@@ -8,7 +8,7 @@ import {
 import { any, map } from "../schema/collections.ts";
 import { bool } from "../schema/scalars.ts";
 import { configStructs } from "../structs/config/entry.ts";
-import { area, integerParameter, type UnionContent } from "./operation.ts";
+import { keylessArea, integerParameter, type UnionContent } from "./operation.ts";
 import { datacenter, filter, reads } from "./parameters.ts";
 import { servedBy } from "./rpc-operation.ts";
 
@@ -24,7 +24,7 @@ const entry = (description: string): UnionContent => ({
   description,
 });
 
-export const configEntryApi = area(
+export const configEntryApi = keylessArea(
   "Config entries",
   "Cluster-wide configuration of services and proxies. `Kind` selects the type of an entry.",
   {

@@ -8,12 +8,12 @@ import {
 import { list } from "../schema/collections.ts";
 import { CaConfiguration, CaRootList, IssuedCert } from "../structs/connect-ca.ts";
 import { caConfigurationDetails, leafDetails } from "./details/ca.ts";
-import { area, choice, nothing } from "./operation.ts";
+import { keylessArea, choice, nothing } from "./operation.ts";
 import { blocking, datacenter, reads } from "./parameters.ts";
 import { rpc, servedBy } from "./rpc-operation.ts";
 import { trustBundleRead } from "../peering/methods.ts";
 
-export const caApi = area(
+export const caApi = keylessArea(
   "Certificate authority",
   "The service mesh CA issues the certificates that identify services; see [Certificate authority](../mesh/certificate-authority.md).",
   {
@@ -44,7 +44,7 @@ export const caApi = area(
   },
 );
 
-export const agentCaApi = area(
+export const agentCaApi = keylessArea(
   "Agent certificates",
   "For Connect-native services. The agent caches these responses and renews certificates before they expire.",
   {

@@ -2,7 +2,7 @@
 import { discoveryChainCache } from "../rpc/cache-types.ts";
 import { discoveryChainGet } from "../rpc/discovery-chain-methods.ts";
 import { DiscoveryChainHttpResponse, DiscoveryChainOverrides } from "../structs/discovery-chain.ts";
-import { area, text } from "./operation.ts";
+import { keylessArea, text } from "./operation.ts";
 import { cached, reads } from "./parameters.ts";
 import { parsedRpc, rpc } from "./rpc-operation.ts";
 
@@ -13,7 +13,7 @@ const query = {
 } as const;
 const outputs = { cache: discoveryChainCache, reportsConsistency: true } as const;
 
-export const discoveryChainApi = area(
+export const discoveryChainApi = keylessArea(
   "Discovery chains",
   "A discovery chain describes how mesh traffic to a service is routed, split and resolved.",
   {

@@ -3,7 +3,7 @@ import type { Infer } from "../schema/codec.ts";
 import { list } from "../schema/collections.ts";
 import { str } from "../schema/scalars.ts";
 import { struct } from "../schema/struct.ts";
-import { area } from "./operation.ts";
+import { keylessArea } from "./operation.ts";
 import { datacenter } from "./parameters.ts";
 
 export const ExportData = struct("ExportData", {
@@ -24,7 +24,7 @@ export const ExportResource = struct("ExportResource", {
   data: ExportData,
 });
 
-export const exportResourceApi = area(
+export const exportResourceApi = keylessArea(
   "Export resources",
   "Named groups of exports, as in Consul's v2 API. Together they form the `exported-services` config entry, which must not be written directly while they exist.",
   {

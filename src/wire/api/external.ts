@@ -7,7 +7,7 @@ import { ServiceUpdate, UpdatedService } from "../definitions/service-update.ts"
 import { bool } from "../schema/scalars.ts";
 import { externalCheckDetails } from "./details/health.ts";
 import { leaseDetails } from "./details/services.ts";
-import { area, text } from "./operation.ts";
+import { area, keylessArea, text } from "./operation.ts";
 import { consistency, datacenter } from "./parameters.ts";
 import { parsedRpc, rpc } from "./rpc-operation.ts";
 import { list } from "../schema/collections.ts";
@@ -17,7 +17,7 @@ const failures = {
   unsupported: `A lease ${codes.olderServer.text}: the server that answered does not`,
 } as const;
 
-export const leaseApi = area(
+export const leaseApi = keylessArea(
   "Leases",
   "A service without an agent registers with a lease, and renews it through any agent. A Proconsul extension; see [Leases](../build/services.md#leases).",
   {
@@ -87,6 +87,7 @@ export const externalCheckApi = area(
       GET: {
         summary:
           "Lists the external checks that the token may read, each with the agent that runs it, or the reason why none does.",
+        keys: { in: "results", unblocked: "serves no values" },
         details: externalCheckDetails,
         permissions: ["key:read"],
         tenancy: "namespace",

@@ -7,11 +7,11 @@ import {
 import { list, map } from "../schema/collections.ts";
 import { CheckServiceNode } from "../structs/catalog.ts";
 import { FederationState, FederationStateHttpResponse } from "../structs/federation-state.ts";
-import { area } from "./operation.ts";
+import { keylessArea } from "./operation.ts";
 import { reads } from "./parameters.ts";
 import { parsedRpc, rpc } from "./rpc-operation.ts";
 
-export const federationStatesApi = area(
+export const federationStatesApi = keylessArea(
   "Federation states",
   "The mesh gateway information that Consul servers exchange for WAN federation through mesh gateways.",
   {

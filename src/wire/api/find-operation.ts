@@ -1,6 +1,7 @@
 /** Matches a request against the API table and extracts its path parameters. */
 import { once } from "../../lib/once.ts";
 import type { Permission } from "../acl/permission.ts";
+import type { KeyReach } from "./operation.ts";
 import { peer } from "./parameters.ts";
 import { areas, entriesOf, type Entry } from "./table.ts";
 
@@ -8,6 +9,7 @@ export interface FoundOperation {
   /** Path template, such as `/v1/kv/{key}`. */
   readonly path: string;
   readonly permissions: readonly Permission[];
+  readonly keys: KeyReach;
   /** Path parameters, not percent-decoded. */
   readonly names: Readonly<Record<string, string>>;
   /** Names of the accepted query parameters. */
@@ -37,11 +39,12 @@ export function findOperation(method: string, path: string): FoundOperation | un
   for (const { entry, pattern } of candidates()) {
     const found = entry.method === method ? pattern.exec(path) : null;
     if (found === null) continue;
-    const { permissions, query = {} } = entry.operation;
+    const { permissions, keys = "none", query = {} } = entry.operation;
     const hasPeers = query["peer"] === peer.peer;
     return {
       path: entry.path,
       permissions,
+      keys,
       names: { ...found.groups },
       parameters: Object.keys(query),
       hasPeers,

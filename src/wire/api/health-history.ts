@@ -6,11 +6,11 @@ import { bool } from "../schema/scalars.ts";
 import { HealthFloor, HealthFloorSetting } from "../structs/health-floor.ts";
 import { HealthTransition } from "../structs/health-history.ts";
 import { healthHistoryDetails, minimumShareDetails } from "./details/health.ts";
-import { area, integerParameter, text } from "./operation.ts";
+import { keylessArea, integerParameter, text } from "./operation.ts";
 import { datacenter, filter, reads } from "./parameters.ts";
 import { parsedRpc, rpc } from "./rpc-operation.ts";
 
-export const healthHistoryApi = area(
+export const healthHistoryApi = keylessArea(
   "Health history and minimum healthy share",
   "Proconsul extensions; see [Health history](../build/health-checks.md#history).",
   {

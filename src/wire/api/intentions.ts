@@ -16,7 +16,7 @@ import {
   Intention,
   IntentionQueryCheckResponse,
 } from "../structs/intention.ts";
-import { area, text, texts, required } from "./operation.ts";
+import { keylessArea, text, texts, required } from "./operation.ts";
 import { cached, datacenter, filter, reads } from "./parameters.ts";
 import { parsedRpc, rpc, servedBy } from "./rpc-operation.ts";
 
@@ -25,7 +25,7 @@ const between = {
   destination: required(text("Destination service, as `NAME` or `NAMESPACE/NAME`; `*` for all.")),
 } as const;
 
-export const intentionApi = area(
+export const intentionApi = keylessArea(
   "Intentions",
   "Intentions control which services may connect to each other; see [Intentions](../mesh/intentions.md).",
   {

@@ -10,12 +10,12 @@ import {
 } from "../joining/invitations.ts";
 import { list } from "../schema/collections.ts";
 import { bool } from "../schema/scalars.ts";
-import { area, destructive, duration, flag, integerParameter, narrowing, text } from "./operation.ts";
+import { keylessArea, destructive, duration, flag, integerParameter, narrowing, text } from "./operation.ts";
 import { datacenter } from "./parameters.ts";
 import { rpc } from "./rpc-operation.ts";
 import { MachineRemoval, machineRemove } from "../joining/removal.ts";
 
-export const invitationApi = area(
+export const invitationApi = keylessArea(
   "Invitations",
   `Proconsul extensions. An invitation lets machines [join the cluster](../operate/cluster.md). A datacenter holds at most ${invitationLimits.count}. Restoring a snapshot revokes all.`,
   {

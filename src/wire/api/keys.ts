@@ -35,6 +35,7 @@ import {
 } from "./details/kv.ts";
 import {
   area,
+  keylessArea,
   bytesOf,
   duration,
   destructive,
@@ -42,6 +43,7 @@ import {
   plain,
   text,
   integerParameter,
+  recursive,
   required,
 } from "./operation.ts";
 import { consistency, datacenter, idempotency, pages, reads } from "./parameters.ts";
@@ -74,6 +76,15 @@ const history = {
   all: flag("With `deleted`: also lists the keys whose values were not kept."),
 } as const;
 
+const listings = {
+  recurse: "prefix",
+  keys: "prefix",
+  match: "prefix",
+  locked: "prefix",
+  summary: "prefix",
+  deleted: "prefix",
+} as const;
+
 export const kvApi = area(
   "KV store",
   "A key is any string and may contain slashes. A value can be up to 512 KiB.",
@@ -82,6 +93,7 @@ export const kvApi = area(
       GET: {
         ...servedBy(kvsGet),
         summary: "Reads a key, or lists the entries or key names under a prefix.",
+        keys: { in: "path", extentWith: listings },
         details: keyReadDetails,
         query: {
           ...reads,
@@ -107,6 +119,7 @@ export const kvApi = area(
       PUT: {
         ...servedBy(kvsApply),
         summary: "Writes a key. Returns `false` if a check-and-set or lock operation fails.",
+        keys: { in: "path", extentWith: { sequence: "queue" } },
         scheduling: "ordered",
         details: `${keyWriteDetails}\n\n${coordinationWriteDetails}`,
         query: {
@@ -149,6 +162,7 @@ export const kvApi = area(
       DELETE: {
         ...servedBy(kvsApply),
         summary: "Deletes a key, or all keys with a prefix.",
+        keys: { in: "path", ...recursive },
         scheduling: "ordered",
         query: {
           ...datacenter,
@@ -172,6 +186,7 @@ export const kvHistoryApi = area(
       PUT: parsedRpc(kvsRevert, {
         summary:
           "Restores a version of a key, or deletes the key if that version is a deletion. Returns `false` if the check-and-set fails.",
+        keys: { in: "?key" },
         query: {
           ...datacenter,
           key: required(text("The key.")),
@@ -188,6 +203,7 @@ export const kvHistoryApi = area(
     "/v1/kv-history/purge": {
       PUT: parsedRpc(kvsPurge, {
         summary: "Removes the history of a key or a prefix. Current values stay.",
+        keys: { in: "?key", ...recursive },
         query: {
           ...datacenter,
           key: text("The key."),
@@ -202,6 +218,7 @@ export const kvHistoryApi = area(
     "/v1/kv-history/limits": {
       GET: rpc(kvsHistoryLimits, {
         summary: "Reads the limits of the key history.",
+        keys: "none",
         query: reads,
         response: KeyHistoryLimits,
         reply: "Limits",
@@ -210,6 +227,7 @@ export const kvHistoryApi = area(
       }),
       PUT: parsedRpc(kvsSetHistoryLimits, {
         summary: "Replaces the limits of the key history. Omitted fields get their defaults.",
+        keys: { in: "all", unblocked: "serves no values" },
         details: keyHistoryLimitsDetails,
         query: datacenter,
         body: KeyHistoryLimits,
@@ -223,6 +241,7 @@ export const kvHistoryApi = area(
       PUT: parsedRpc(kvsSetHistoryRule, {
         summary:
           "Adds or replaces the rule of one prefix, and leaves the others. A rule with `ListsChanges` also erases the earlier values that it covers.",
+        keys: { in: "body", unblocked: "serves no values" },
         query: datacenter,
         body: KeyHistoryRule,
         response: bool,
@@ -243,6 +262,7 @@ export const txnApi = area(
         ...servedBy(txnApply),
         summary:
           "Runs a transaction on keys, nodes, services and checks. Status 409 means that it was rolled back.",
+        keys: { in: "body", unblocked: "as in Consul" },
         scheduling: "ordered",
         details: txnDetails,
         query: {
@@ -272,6 +292,7 @@ export const kvBatchApi = area(
       PUT: {
         ...servedBy(kvsApplyBatch),
         summary: "Writes and deletes many keys at one index. Status 409 means that nothing was written.",
+        keys: { in: "body" },
         scheduling: "ordered",
         details: batchDetails,
         query: datacenter,
@@ -284,7 +305,7 @@ export const kvBatchApi = area(
   },
 );
 
-export const sessionApi = area(
+export const sessionApi = keylessArea(
   "Sessions",
   "A session holds locks on keys. It ends when its TTL expires, its node is removed or a check fails.",
   {

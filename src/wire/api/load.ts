@@ -1,6 +1,6 @@
 /** The heaviest callers and the slow requests. */
 import { LoadReport } from "../load/structs.ts";
-import { area, integerParameter, text } from "./operation.ts";
+import { keylessArea, integerParameter, text } from "./operation.ts";
 import { datacenter } from "./parameters.ts";
 
 const view = {
@@ -10,7 +10,7 @@ const view = {
   top: integerParameter("Maximum number of callers, and of slow requests. The default is 100."),
 } as const;
 
-export const loadApi = area(
+export const loadApi = keylessArea(
   "Load",
   "These routes need no leader. A token's description, a node's name, a key and a service show only to those who may read them.",
   {

@@ -3,7 +3,7 @@ import { coordinationStatus, coordinationApply, coordinationLocks } from "../loc
 import { list } from "../schema/collections.ts";
 import { bool } from "../schema/scalars.ts";
 import { LockState } from "../locks/structs.ts";
-import { area, duration, flag, integerParameter, text } from "./operation.ts";
+import { area, duration, flag, integerParameter, recursive, text } from "./operation.ts";
 import { datacenter, pages, reads } from "./parameters.ts";
 import { servedBy } from "./rpc-operation.ts";
 
@@ -17,6 +17,7 @@ export const coordinationApi = area(
       GET: {
         ...servedBy(coordinationLocks),
         summary: "Lists the holders and waiters of a lock, or of all locks under a prefix.",
+        keys: { in: "path", ...recursive },
         details: "A key that nobody holds or awaits is not listed.",
         query: {
           ...reads,
@@ -32,6 +33,7 @@ export const coordinationApi = area(
         ...servedBy(coordinationApply),
         summary:
           "Waits until enough sessions wait at this key. Returns `false` after a timeout, or if the session ends.",
+        keys: { in: "path" },
         query: {
           ...session,
           count: integerParameter("Number of sessions that open the barrier, at most 1,024."),
@@ -52,6 +54,7 @@ export const coordinationApi = area(
         summary:
           "Returns `true` if the agent and all servers support these extensions, and otherwise status 404 or 501. " +
           "The header `X-Proconsul-Receipts` tells which [writes can be repeated](../build/retries.md#find-out-whether-keys-are-honoured).",
+        keys: "none",
         query: datacenter,
         response: bool,
         tenancy: "cluster",

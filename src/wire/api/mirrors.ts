@@ -17,6 +17,8 @@ import { parsedRpc, rpc } from "./rpc-operation.ts";
 /** No stale or blocking reads: only the leader knows the status, which changes with time. */
 const reads = { ...datacenter, consistent: consistency.consistent } as const;
 const missing = "Missing mirror name";
+/** Only the servers know the target of an existing mirror. */
+const storedTarget = { in: "all" } as const;
 const writing = {
   permissions: ["operator:write", "key:write"],
   errors: [codes.invalidMirror, codes.mirrorNotFound, codes.mirrorConflict],
@@ -29,6 +31,7 @@ export const mirrorApi = area(
     "/v1/mirrors": {
       GET: rpc(mirrorList, {
         summary: "Lists the mirrors and their status, sorted by name.",
+        keys: { in: "results", unblocked: "serves no values" },
         query: reads,
         response: list(Mirror),
         request: { MinQueryIndex: () => 0 },
@@ -39,6 +42,7 @@ export const mirrorApi = area(
       GET: parsedRpc(mirrorFeeds, {
         summary:
           "Lists the clusters whose keys appear below a prefix. Mirrors read it to refuse loops, and to notice restores and halted mirrors.",
+        keys: { in: "?folder", unblocked: "serves no values" },
         query: { ...reads, folder: text("The prefix. Default: all keys.") },
         response: list(MirrorFeed),
         reply: "Feeds",
@@ -47,6 +51,7 @@ export const mirrorApi = area(
     "/v1/mirror/{name}": {
       GET: rpc(mirrorList, {
         summary: "Reads a mirror and its status.",
+        keys: { in: "results" },
         query: reads,
         response: Mirror,
         request: { Name: "{name}", MinQueryIndex: () => 0 },
@@ -57,6 +62,7 @@ export const mirrorApi = area(
       PUT: parsedRpc(mirrorWrite, {
         ...writing,
         summary: "Creates or replaces a mirror. The source need not be reachable.",
+        keys: { in: "body" },
         details: `* An absent \`Token\` or \`PrivateKey\` keeps the stored one. Send them again if you change the address or the source namespace, or copy more of the source's keys.
 * Status 409 means that \`cas\` does not match, that the target overlaps another mirror's, or that it feeds the source.
 * The mirror then compares all keys again. A paused one stays paused.`,
@@ -72,6 +78,7 @@ export const mirrorApi = area(
       DELETE: rpc(mirrorDelete, {
         ...writing,
         summary: "Deletes a mirror. Its keys stay, and become writable.",
+        keys: storedTarget,
         query: datacenter,
         response: nothing,
         request: { Name: "{name}" },
@@ -82,6 +89,7 @@ export const mirrorApi = area(
       PUT: rpc(mirrorPause, {
         ...writing,
         summary: "Stops copying, and allows local writes.",
+        keys: storedTarget,
         query: datacenter,
         response: Mirror,
         request: { Name: "{name}" },
@@ -92,6 +100,7 @@ export const mirrorApi = area(
       PUT: rpc(mirrorResume, {
         ...writing,
         summary: "Resumes a paused or stopped mirror, which replaces the local changes.",
+        keys: storedTarget,
         details: `A mirror stops before a deletion that leaves no key, exceeds \`MaxDeletePercent\`, follows from lost
 permissions, or is part of its first copy. It continues by itself once the source has all those keys again.
 Without \`confirm\`, it stops again if one of these reasons still applies.`,

@@ -4,7 +4,7 @@ import { namespaceWrite, namespaceDelete, namespaceList, namespaceServices } fro
 import { Namespace, NamespacedService } from "../namespaces/structs.ts";
 import { inNamespace } from "../rpc/namespaces.ts";
 import { list } from "../schema/collections.ts";
-import { area, flag, nothing } from "./operation.ts";
+import { keylessArea, flag, nothing } from "./operation.ts";
 import { datacenter, reads } from "./parameters.ts";
 import { rpc, parsedRpc } from "./rpc-operation.ts";
 
@@ -18,7 +18,7 @@ const writing = {
   response: Namespace,
 } as const;
 
-export const namespaceApi = area(
+export const namespaceApi = keylessArea(
   "Namespaces",
   "Separate keys, services and administrators for teams; see [Namespaces](../secure/namespaces.md).",
   {

@@ -2,7 +2,7 @@
  * Types for declaring the HTTP API: paths and their operations by method.
  *
  *     export const kvApi = area("KV store", "…", {
- *       "/v1/kv/{key}": { GET: { ...servedBy(kvsGet), summary: "Reads a key.", response: list(DirEntry) } },
+ *       "/v1/kv/{key}": { GET: { ...servedBy(kvsGet), summary: "Reads a key.", keys: { in: "path" }, response } },
  *     });
  *
  * The HTTP server dispatches by these tables (`src/http/table-routes.ts`), so an undocumented path cannot exist. The
@@ -107,6 +107,36 @@ export function isUnionContent(content: Content): content is UnionContent {
  */
 export type Tenancy = "namespace" | "cluster" | "default-only";
 
+/**
+ * - `key`: one key
+ * - `prefix`: all keys that begin with it
+ * - `item`: a queue item, and perhaps others of its queue
+ * - `queue`: the queue with this prefix as a whole
+ * - `items`: a list of that queue's items
+ */
+export type KeyExtent = "key" | "prefix" | "item" | "queue" | "items";
+
+/** The KV keys that an operation reaches. The audit log, `block_endpoints` and `acl explain` derive from it. */
+export type KeyReach = "none" | ReachedKeys;
+
+export interface ReachedKeys {
+  /**
+   * - `path`: the path's `{key}`; `?key` and `?folder`: that parameter; `topics`: those of a stream
+   * - `body`: the RPC needs a row in `http/audit/call-objects.ts`, and the handler calls `refuseBlockedKey`
+   * - `all`: any key may be read or changed
+   * - `results`: the response may name any key, without its value. Sinks for keys do not log it.
+   */
+  readonly in: "path" | "?key" | "?folder" | "topics" | "body" | "all" | "results";
+  /** Default: `key`. */
+  readonly extent?: KeyExtent;
+  /** Parameters that change the extent. */
+  readonly extentWith?: Readonly<Record<string, KeyExtent>>;
+  /** The reason that a block of keys leaves the route open. An agent warns of those that are `as in Consul`. */
+  readonly unblocked?: "as in Consul" | "serves no values";
+}
+
+export const recursive = { extentWith: { recurse: "prefix" } } as const;
+
 export interface Operation {
   /** One-sentence summary. */
   readonly summary: string;
@@ -115,6 +145,8 @@ export interface Operation {
   /** Required ACL permissions. If several, each applies to the results of its resource. Empty: none required. */
   readonly permissions: readonly Permission[];
   readonly tenancy: Tenancy;
+  /** Required by `area`, and absent in a `keylessArea`. */
+  readonly keys?: KeyReach | undefined;
   /** The response is a function of the request and the replies of retainable methods. */
   readonly isRetainable?: boolean;
   /**
@@ -150,6 +182,22 @@ export interface Area<P extends Paths = Paths> {
   readonly paths: P;
 }
 
-export function area<const P extends Paths>(title: string, introduction: string, paths: P): Area<P> {
+type PathsWith<Declaration> = Readonly<Record<string, { readonly [M in Method]?: Operation & Declaration }>>;
+
+/** Declares an area in which each operation states the keys that it reaches. */
+export function area<const P extends PathsWith<{ readonly keys: KeyReach }>>(
+  title: string,
+  introduction: string,
+  paths: P,
+): Area<P> {
+  return { title, introduction, paths };
+}
+
+/** Declares an area in which no operation reaches a KV key. */
+export function keylessArea<const P extends PathsWith<{ readonly keys?: undefined }>>(
+  title: string,
+  introduction: string,
+  paths: P,
+): Area<P> {
   return { title, introduction, paths };
 }

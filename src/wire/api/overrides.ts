@@ -5,7 +5,7 @@ import { overrideApply, overrideApplyNode, overrideList } from "../overrides/met
 import { Override } from "../overrides/structs.ts";
 import { list } from "../schema/collections.ts";
 import {
-  area,
+  keylessArea,
   destructive,
   duration,
   flag,
@@ -54,7 +54,7 @@ const writing = {
   errors: [codes.invalidOverride, codes.noOverrideTarget, codes.lastPassingInstance],
 } as const;
 
-export const overrideApi = area(
+export const overrideApi = keylessArea(
   "Drains and weights",
   "Proconsul extensions; see [the guide](../operate/drain.md). A write changes all selected instances or none, and returns the records that it changed. It selects by `node` and `service-id`, or by `service`. Its `filter` applies to the rows of `/v1/health/service/{service}` that the token may read. An unknown parameter, or an empty or repeated selector, gets status 400.",
   {

@@ -23,7 +23,7 @@ import {
   PeeringDone,
 } from "../peering/requests.ts";
 import { ImportedService, ResolvedExportedService } from "../structs/shared-services.ts";
-import { area, nothing } from "./operation.ts";
+import { keylessArea, nothing } from "./operation.ts";
 import { blocking, consistency, datacenter, filter } from "./parameters.ts";
 import { parsedRpc, rpc } from "./rpc-operation.ts";
 
@@ -75,7 +75,7 @@ const reads = { consistent: consistency.consistent, ...blocking } as const;
 const missingName = "Must specify a name to fetch.";
 const serviceLists = { ...datacenter, ...consistency, ...blocking, ...filter } as const;
 
-export const peeringApi = area(
+export const peeringApi = keylessArea(
   "Cluster peering",
   "One cluster generates a token, and the other establishes the peering. Each can then export services to the other.",
   {

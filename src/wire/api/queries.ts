@@ -14,7 +14,7 @@ import {
   PreparedQueryExecuteResponse,
   PreparedQueryExplainResponse,
 } from "../structs/prepared-query.ts";
-import { area, choice, nothing, integerParameter } from "./operation.ts";
+import { keylessArea, choice, nothing, integerParameter } from "./operation.ts";
 import { cached, consistency, datacenter, near } from "./parameters.ts";
 import { parsedRpc, rpc, servedBy } from "./rpc-operation.ts";
 
@@ -22,7 +22,7 @@ const reads = { ...datacenter, ...consistency } as const;
 const lookup = { notFound: { code: codes.queryNotFound }, reportsConsistency: true } as const;
 const queries = list(ptr(PreparedQuery));
 
-export const queryApi = area(
+export const queryApi = keylessArea(
   "Prepared queries",
   "Stored service lookups that can fail over to other datacenters if no local instance is healthy.",
   {

@@ -4,14 +4,16 @@ import { AckOutcome, ClaimedItem, DeadLetter, QueueSettings, QueueStatus } from 
 import { coordinationApply } from "../locks/methods.ts";
 import { list } from "../schema/collections.ts";
 import { bool, uint } from "../schema/scalars.ts";
-import { area, duration, destructive, flag, integerParameter, text, texts } from "./operation.ts";
+import { area, duration, destructive, flag, integerParameter, recursive, text, texts } from "./operation.ts";
 import { datacenter, pages, reads } from "./parameters.ts";
 import { parsedRpc, rpc, servedBy } from "./rpc-operation.ts";
 
 const { queueApply, queueDeadLetters, queueRefusals, queueStatus } = methods;
 const session = { ...datacenter, session: text("The caller's session.") } as const;
+const queueInPath = { in: "path", extent: "queue" } as const;
 const deadLetters = {
   ...queueRefusals,
+  keys: { in: "path", ...recursive },
   query: {
     ...datacenter,
     recurse: destructive(
@@ -31,6 +33,7 @@ export const queueApi = area(
         ...servedBy(coordinationApply),
         summary:
           "Claims the oldest ready item with this prefix. Returns a list of that item, or an empty one.",
+        keys: queueInPath,
         details:
           "A claim counts as an attempt. A session that already has an item of the queue gets it again, without another attempt. A write to a claimed item keeps its attempts, its stalls and its holder. To save progress only while it holds the item, a worker sends `check-session` and `set` in one transaction.",
         query: {
@@ -44,6 +47,7 @@ export const queueApi = area(
       PUT: {
         ...servedBy(coordinationApply),
         summary: "Deletes a claimed item. Returns `false` if the session does not have it.",
+        keys: { in: "path", extentWith: { next: "item" } },
         query: {
           ...session,
           "idempotency-key": text("A repetition with this key returns `true` again."),
@@ -63,6 +67,7 @@ export const queueApi = area(
         ...servedBy(coordinationApply),
         summary:
           "Returns a claimed item to its place in the queue. Returns `false` if the session does not have it.",
+        keys: { in: "path" },
         details: "After the queue's last attempt, the item becomes a dead letter instead.",
         query: {
           ...session,
@@ -81,6 +86,7 @@ export const queueApi = area(
       GET: {
         ...servedBy(queueStatus),
         summary: "Counts the items of a queue by state, and returns its settings.",
+        keys: { ...queueInPath, ...recursive },
         query: {
           ...reads,
           recurse: flag("Lists all queues with this prefix that have items or settings."),
@@ -93,6 +99,7 @@ export const queueApi = area(
       PUT: parsedRpc(queueApply, {
         ...queueRefusals,
         summary: "Sets the attempts, the stalls and the backoff of the queue with this prefix.",
+        keys: queueInPath,
         details: "An omitted setting keeps its value. A change applies when an attempt next fails.",
         query: {
           ...datacenter,
@@ -114,6 +121,7 @@ export const queueApi = area(
       DELETE: parsedRpc(queueApply, {
         ...queueRefusals,
         summary: "Deletes the settings of a queue. Returns `false` if it had none.",
+        keys: queueInPath,
         details: "Its items, delays and dead letters stay.",
         query: datacenter,
         response: bool,
@@ -124,6 +132,7 @@ export const queueApi = area(
       GET: {
         ...servedBy(queueDeadLetters),
         summary: "Lists the dead letters of the queue with this prefix, in the order of their keys.",
+        keys: { in: "path", extent: "items" },
         details: "A page ends after 1,000 dead letters or 4 MiB.",
         query: { ...reads, ...pages },
         response: list(DeadLetter),
@@ -137,6 +146,7 @@ export const queueApi = area(
       GET: rpc(methods.itemRestoreStatus, {
         summary:
           "Returns `true` if the agent and all servers support the transaction verb `restore`, and otherwise status 404 or 501.",
+        keys: "none",
         query: datacenter,
         response: bool,
         ...methods.itemRestoreRefusals,

@@ -1,13 +1,13 @@
 /** The quorum diagnosis and the restart interlock. */
 import { QuorumDiagnosis, ReadyVerdict, StopVerdict } from "../structs/quorum.ts";
-import { area, duration, flag } from "./operation.ts";
+import { keylessArea, duration, flag } from "./operation.ts";
 
 const stopQuery = {
   wait: duration("Maximum time to wait for a yes. The default is `0s`, and the limit is `10m`."),
   leave: flag("Asks about a leave, which also shrinks the quorum."),
 } as const;
 
-export const quorumApi = area(
+export const quorumApi = keylessArea(
   "Quorum",
   "These routes need no leader. See [Outages](../operate/outages.md).",
   {

@@ -17,7 +17,7 @@
 import type { Permission } from "../acl/permission.ts";
 import type { RpcMethod } from "../rpc/method.ts";
 import type { Codec, FieldOf } from "../schema/codec.ts";
-import type { OpaqueContent, Operation, Parameter, Parameters, Tenancy } from "./operation.ts";
+import type { KeyReach, OpaqueContent, Operation, Parameter, Parameters, Tenancy } from "./operation.ts";
 import type { Outputs, PathVariables, RpcBinding, ListOutput } from "./rpc-binding.ts";
 import { listedPermissions } from "../acl/access.ts";
 
@@ -46,9 +46,9 @@ type RowOf<T> = T extends readonly (infer Row)[] ? Row : never;
 type MethodTraits = Pick<Operation, "permissions" | "tenancy" | "isRetainable">;
 type AnyMethod = Pick<RpcMethod<unknown, unknown>, "access" | "tenancy" | "isRetainable">;
 
-type Declaration<Q, R, T, Query, Body> = Omit<
+type Declaration<Q, R, T, Query, Body, Keys> = Omit<
   Operation,
-  keyof MethodTraits | "query" | "body" | "response" | "rpc"
+  keyof MethodTraits | "keys" | "query" | "body" | "response" | "rpc"
 > &
   Outputs<NoInfer<Q>, NoInfer<R>> & {
     /** These two default to the method's. */
@@ -56,6 +56,7 @@ type Declaration<Q, R, T, Query, Body> = Omit<
     readonly tenancy?: Tenancy;
     /** Serves the response in pages, and shares its rendering between readers. */
     readonly list?: NoInfer<ListOutput<RowOf<T>>>;
+    readonly keys?: Keys;
     readonly query?: Query;
     readonly body?: Codec<Body>;
     readonly response: Codec<T> | OpaqueContent;
@@ -70,8 +71,16 @@ interface Inputs<Q, Query, Body> {
   readonly missing?: string;
 }
 
+type DeclaredKeys = KeyReach | undefined;
+
 /** An operation that is one RPC. `Parsed` is the result of its parser, or `never` if it has none. */
-export interface RpcOperation<T, Query extends Parameters, Parsed> extends Operation {
+export interface RpcOperation<
+  T,
+  Query extends Parameters,
+  Parsed,
+  Keys extends DeclaredKeys,
+> extends Operation {
+  readonly keys: Keys;
   readonly query?: Query;
   readonly response: Codec<T> | OpaqueContent;
   readonly rpc: RpcBinding & { readonly parsed?: Parsed };
@@ -82,18 +91,32 @@ type Settled<T> = [T][T extends unknown ? 0 : never];
 
 type NoParameters = Readonly<Record<never, Parameter>>;
 
-export function rpc<Q, R, T = unknown, Query extends Parameters = NoParameters, Body = never>(
+export function rpc<
+  Q,
+  R,
+  T = unknown,
+  Query extends Parameters = NoParameters,
+  Body = never,
+  const Keys extends DeclaredKeys = undefined,
+>(
   method: RpcMethod<Q, R>,
-  declaration: Declaration<Q, R, T, Query, Body> & NoInfer<Inputs<Q, Query, Body>>,
-): RpcOperation<T, Settled<Query>, never> {
+  declaration: Declaration<Q, R, T, Query, Body, Keys> & NoInfer<Inputs<Q, Query, Body>>,
+): RpcOperation<T, Settled<Query>, never, Settled<Keys>> {
   return bind(method, declaration, false);
 }
 
 /** Like `rpc`, for a request with quirks. The area's `routesOf` must supply a `parse` function for its fields. */
-export function parsedRpc<Q, R, T = unknown, Query extends Parameters = NoParameters, Body = never>(
+export function parsedRpc<
+  Q,
+  R,
+  T = unknown,
+  Query extends Parameters = NoParameters,
+  Body = never,
+  const Keys extends DeclaredKeys = undefined,
+>(
   method: RpcMethod<Q, R>,
-  declaration: Declaration<Q, R, T, Query, Body>,
-): RpcOperation<T, Settled<Query>, Partial<Q>> {
+  declaration: Declaration<Q, R, T, Query, Body, Keys>,
+): RpcOperation<T, Settled<Query>, Partial<Q>, Settled<Keys>> {
   return bind(method, declaration, true);
 }
 

@@ -25,7 +25,7 @@ import { healthHistoryApi } from "./health-history.ts";
 import { intentionApi } from "./intentions.ts";
 import { kvApi, kvBatchApi, kvHistoryApi, sessionApi, txnApi } from "./keys.ts";
 import { namespaceApi } from "./namespaces.ts";
-import { area, json, type Area, type Method, type Operation } from "./operation.ts";
+import { json, keylessArea, type Area, type Method, type Operation, type ReachedKeys } from "./operation.ts";
 import { peeringApi } from "./peerings.ts";
 import { queryApi } from "./queries.ts";
 import { quorumApi } from "./quorum.ts";
@@ -37,7 +37,7 @@ import { queueApi } from "./queues.ts";
 import { overrideApi } from "./overrides.ts";
 import { invitationApi } from "./joining.ts";
 
-export const openApiArea = area(
+export const openApiArea = keylessArea(
   "OpenAPI",
   "A machine-readable description of this API, for client generators and other tools.",
   {
@@ -164,6 +164,14 @@ export function entriesOf({ paths }: Area): readonly Entry[] {
   return Object.entries(paths).flatMap(([path, operations]) =>
     Object.entries(operations).map(([method, operation]) => ({ path, method: method as Method, operation })),
   );
+}
+
+/** Lists the operations that reach KV keys, in declaration order. */
+export function keyEntries(): readonly (Entry & { readonly keys: ReachedKeys })[] {
+  return areas.flatMap(entriesOf).flatMap((entry) => {
+    const { keys = "none" } = entry.operation;
+    return keys === "none" ? [] : { ...entry, keys };
+  });
 }
 
 const optionalBodies: ReadonlySet<string> = new Set<`${Method} ${TablePath}`>([

@@ -1,11 +1,11 @@
 /** Virtual IP endpoints, for transparent proxies. */
 import { internalManualVirtualIps } from "../rpc/virtual-ip-methods.ts";
 import { ManualVirtualIps, ManualVirtualIpsResponse } from "../structs/virtual-ip.ts";
-import { area } from "./operation.ts";
+import { keylessArea } from "./operation.ts";
 import { datacenter } from "./parameters.ts";
 import { parsedRpc } from "./rpc-operation.ts";
 
-export const virtualIpApi = area(
+export const virtualIpApi = keylessArea(
   "Virtual IPs",
   "Each mesh service has a virtual IP. You can assign additional ones, such as addresses that clients already use.",
   {
