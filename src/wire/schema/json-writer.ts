@@ -109,6 +109,13 @@ export class JsonWriter {
     this.#at = at + length;
   }
 
+  /** Writes bytes as a string. Adding the quotes to the text would copy it. */
+  base64(value: Uint8Array): void {
+    this.#byte(quote);
+    this.raw(value.toBase64());
+    this.#byte(quote);
+  }
+
   /** Like `raw`, for UTF-8. */
   encoded(json: Uint8Array): void {
     this.#reserve(json.length);

@@ -266,6 +266,7 @@ export const bytes: Codec<Uint8Array | null> = {
   encode: (writer, value) => (value === null ? writer.nil() : writer.bytes(value)),
   decode: (reader) => reader.bytes(),
   json: (value) => (value === null ? "null" : `"${value.toBase64()}"`),
+  writeJson: (writer, value) => (value === null ? writer.raw("null") : writer.base64(value)),
   fromJson: (value, path) => {
     if (value === null) return null;
     if (typeof value !== "string") throw jsonMismatch(value, path, "[]uint8");

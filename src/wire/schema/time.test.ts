@@ -52,3 +52,12 @@ test("input times must have a four-digit year", () => {
   expect(time.fromJson("9999-12-31T23:59:59Z", "", "input")).toBe(253_402_300_799_000);
   expect(() => time.fromJson("+010000-01-01T00:00:00Z", "", "input")).toThrow("parsing time");
 });
+
+test.each([-62_167_219_200, -62_135_596_801, 2 ** 31, 2 ** 32 - 62_135_596_800, 253_402_300_799])(
+  "second %d is written as a signed 64-bit count since the year 1",
+  (seconds) => {
+    const bytes = encodeMsgpack(time, seconds * 1000);
+    expect(Buffer.from(bytes).readBigInt64BE(2)).toBe(BigInt(seconds + 62_135_596_800));
+    expect(decodeMsgpack(time, bytes)).toBe(seconds * 1000);
+  },
+);

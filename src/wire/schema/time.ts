@@ -14,6 +14,7 @@ const byteCount = 15;
 /** Seconds from year 1, Go's origin, to 1970. */
 const epochSeconds = 62_135_596_800;
 const utcOffset = -1;
+const wordRange = 2 ** 32;
 const secondNs = 1_000_000_000n;
 /** The starts of the years 0 and 10000. */
 const firstMs = -62_167_219_200_000;
@@ -99,13 +100,25 @@ function instantOfExact(value: bigint): Instant {
 
 function writeInstant(writer: MsgpackWriter, instant: Instant | null): void {
   const { seconds, nanoseconds } = instant ?? { seconds: -epochSeconds, nanoseconds: 0 };
+  const sinceYearOne = seconds + epochSeconds;
   const bytes = new Uint8Array(byteCount);
-  const view = new DataView(bytes.buffer);
-  view.setUint8(0, version);
-  view.setBigInt64(1, BigInt(seconds + epochSeconds));
-  view.setInt32(9, nanoseconds);
-  view.setInt16(13, utcOffset);
+  bytes[0] = version;
+  setInt32(bytes, 1, Math.floor(sinceYearOne / wordRange));
+  setInt32(bytes, 5, sinceYearOne);
+  setInt32(bytes, 9, nanoseconds);
+  bytes.fill(utcOffset, 13);
   writer.bytes(bytes);
+}
+
+/** Writes the low 32 bits, big-endian. A `DataView` would make a short array allocate its buffer. */
+function setInt32(bytes: Uint8Array, at: number, value: number): void {
+  for (let i = 0; i < 4; i += 1) bytes[at + i] = value >> (24 - 8 * i);
+}
+
+function getInt32(bytes: Uint8Array, at: number): number {
+  let value = 0;
+  for (let i = 0; i < 4; i += 1) value = (value << 8) | (bytes[at + i] as number);
+  return value;
 }
 
 /** `null` for Go's zero time. Throws `DecodeError`. */
@@ -113,10 +126,9 @@ function readInstant(reader: MsgpackReader): Instant | null {
   const bytes = reader.bytes();
   if (bytes === null) return null;
   if (bytes.length !== byteCount) throw new DecodeError("Time.UnmarshalBinary: invalid length");
-  const view = new DataView(bytes.buffer, bytes.byteOffset, byteCount);
-  if (view.getUint8(0) !== version) throw new DecodeError("Time.UnmarshalBinary: unsupported version");
-  const seconds = Number(view.getBigInt64(1)) - epochSeconds;
-  return seconds === -epochSeconds ? null : { seconds, nanoseconds: view.getInt32(9) };
+  if (bytes[0] !== version) throw new DecodeError("Time.UnmarshalBinary: unsupported version");
+  const seconds = getInt32(bytes, 1) * wordRange + (getInt32(bytes, 5) >>> 0) - epochSeconds;
+  return seconds === -epochSeconds ? null : { seconds, nanoseconds: getInt32(bytes, 9) };
 }
 
 /** Renders UTC without trailing zeros in the fraction. */
