@@ -5,7 +5,8 @@
  * `-version` and `--version` count only before the first word. The longest matching sequence of words names the
  * command. Source: observed behaviour of Consul's CLI library.
  */
-import type { FlagTable } from "../lib/go/flag-table.ts";
+import { optionHint, separateSwitchValue } from "../lib/go/flag-hints.ts";
+import type { FlagTable, ReadFlags } from "../lib/go/flag-table.ts";
 
 export interface CommandLine {
   /** Longest known sequence of words, or the first word if none is known; "" without any. */
@@ -57,6 +58,12 @@ export interface CommandSyntax {
   readonly flags: FlagTable;
   /** Position of the child's name among the positional arguments, if the command line names a child. */
   readonly childAt?: number;
+  /** Position from which the positional arguments are data, and so may look like options. */
+  readonly valuesAt?: number;
+  /** Also accepts options after the first argument. */
+  readonly hasTrailingFlags?: boolean;
+  /** Takes only options, and ignores other words as Consul does. Only a command that writes needs to say so. */
+  readonly ignoresArguments?: true;
 }
 
 /**
@@ -78,4 +85,27 @@ export function countChildArguments({ flags, childAt }: CommandSyntax, argv: rea
     position += 1;
   }
   return 0;
+}
+
+/**
+ * Explains an option that the parser did not read as typed: it stands among the arguments, or it is a switch that is
+ * turned on although an ignored `false` follows. `rest` is the tail of `argv` that was not read as flags.
+ */
+export function findDroppedOption(
+  { flags, childAt, valuesAt = childAt, hasTrailingFlags, ignoresArguments }: CommandSyntax,
+  {
+    argv,
+    rest,
+    isTerminated,
+  }: { readonly argv: readonly string[] } & Pick<ReadFlags<FlagTable>, "rest" | "isTerminated">,
+): string | undefined {
+  if (isTerminated || hasTrailingFlags === true) return undefined;
+
+  const end = rest.indexOf("--");
+  const words = (end < 0 ? rest : rest.slice(0, end)).slice(0, valuesAt);
+  const late = words.map((word) => optionHint(flags, word)).find((hint) => hint !== undefined);
+  if (late !== undefined) return late;
+
+  const isNegated = ignoresArguments === true && rest[0]?.toLowerCase() === "false";
+  return isNegated ? separateSwitchValue({ table: flags, argv, rest }) : undefined;
 }

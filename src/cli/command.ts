@@ -15,7 +15,7 @@ import { inlineFor } from "./output/terminal.ts";
 import { renderHelp, type HelpPage } from "../lib/go/help-page.ts";
 import { noAgentHint } from "./help/no-agent.ts";
 import { flagAdvice } from "./help/guessed-flags.ts";
-import { countChildArguments, type CommandSyntax } from "./command-line.ts";
+import { countChildArguments, findDroppedOption, type CommandSyntax } from "./command-line.ts";
 
 /** Fails a command: prints `message` to stderr and exits with `exitCode`. */
 export class CommandFailure extends ProconsulError {
@@ -45,6 +45,8 @@ export class CommandFailure extends ProconsulError {
 export interface CommandContext<Table extends FlagTable = FlagTable> {
   readonly host: CliHost;
   readonly flags: FlagValues<Table>;
+  /** Reports whether the command line has the flag, even with its default value. */
+  readonly isGiven: (name: string) => boolean;
   /** Positional arguments. */
   readonly args: readonly string[];
   /** Writes a line to stdout. */
@@ -59,11 +61,18 @@ export interface CommandContext<Table extends FlagTable = FlagTable> {
   defer(fn: () => void): void;
 }
 
+/** The declarations of a command. */
+interface CommandPage extends HelpPage, CommandSyntax {
+  /**
+   * The most that any use of the command changes. "cluster" includes an agent, its data and its host's network, and
+   * "files" means only local output files. A command that writes refuses a line with a dropped option.
+   */
+  readonly writes: "cluster" | "files" | "nothing";
+}
+
 /** Input of `defineCommand`. */
-export interface CommandDefinition<Table extends FlagTable> extends HelpPage, CommandSyntax {
+export interface CommandDefinition<Table extends FlagTable> extends CommandPage {
   readonly flags: Table;
-  /** Also accepts options after the first argument. */
-  readonly hasTrailingFlags?: boolean;
   /** Builds an extra line printed after the usage on a flag error. */
   readonly flagErrorLine?: (message: string) => string;
   /** Returns the exit code. Rejects with `CommandFailure`. */
@@ -75,7 +84,7 @@ export interface Command {
   /** True for a group that only has subcommands. */
   readonly helpOnly: boolean;
   /** Source of the help; absent for the agent, whose help the composition root provides. */
-  readonly page?: HelpPage & CommandSyntax;
+  readonly page?: CommandPage;
   /** Returns the help page without a trailing newline. */
   help(programName: string): string;
   /** Runs with the arguments after the command name. Returns the exit code. */
@@ -102,6 +111,21 @@ function readCommandLine<Table extends FlagTable>(
   return { ...again, rest: [...read.rest.slice(0, 1), ...again.rest] };
 }
 
+/** Returns the error for a dropped option, and its likely cause. Repeats no value, which may be a secret. */
+function refuseDropped(
+  syntax: CommandSyntax,
+  argv: readonly string[],
+  read: ReadFlags<FlagTable>,
+): string | undefined {
+  const dropped = findDroppedOption(syntax, { ...read, argv });
+  if (dropped === undefined) return undefined;
+
+  const hint = argumentHint({ table: syntax.flags, argv, rest: read.rest }) ?? dropped;
+  const error = "Error: an option would be ignored, so nothing was changed.";
+  const advice = "This command takes only options. Quote a value that has spaces.";
+  return [error, ...(syntax.ignoresArguments === true ? [advice] : []), hint].join("\n");
+}
+
 export function defineCommand<Table extends FlagTable>(definition: CommandDefinition<Table>): Command {
   const help = (programName: string): string => renderHelp(definition, programName);
   return {
@@ -125,6 +149,12 @@ export function defineCommand<Table extends FlagTable>(definition: CommandDefini
         return 1;
       }
 
+      const refusal = definition.writes === "nothing" ? undefined : refuseDropped(definition, argv, read);
+      if (refusal !== undefined) {
+        err(refusal);
+        return 1;
+      }
+
       const deferred: (() => void)[] = [];
       const out = (line: string): void => host.stdout.write(`${line}\n`);
       const inline = (text: string): string => inlineFor(host.stdout, text);
@@ -140,6 +170,7 @@ export function defineCommand<Table extends FlagTable>(definition: CommandDefini
         const exitCode = await definition.run({
           host,
           flags: read.values,
+          isGiven: (name) => read.uses.some(([used]) => used === name),
           get args() {
             areArgsRead = true;
             return read.rest;

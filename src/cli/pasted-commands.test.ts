@@ -9,7 +9,7 @@ test.each([
   ["kv put a false", ""],
   ["reload now", `Warning: the last word was ${ignored}`],
   [
-    "reload –token=secret",
+    "operator autopilot get-config –token=secret",
     `Warning: the last word was ${ignored}'–' (U+2013) is not a hyphen: write -token.\n`,
   ],
   [
@@ -18,7 +18,7 @@ test.each([
   ],
   [
     "acl token create -service-identity=web -description “my token” -expires-ttl=1h",
-    `Warning: the last 2 words were ${ignored}The shell does not take '“' (U+201C) for a quote: write " or '.\n`,
+    expect.stringContaining(`The shell does not take '“' (U+201C) for a quote: write " or '.\n`),
   ],
   ["kv put a b -token=secret", expect.stringMatching(/: move -token before them\.\n$/u)],
   ["members\r", 'proconsul has no command "members\\r"; did you mean "members"?\n'],

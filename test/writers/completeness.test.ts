@@ -5,18 +5,18 @@ import { join } from "node:path";
 import { registry } from "../../src/cli/registry.ts";
 import { commandOf } from "./cli/command.ts";
 import { commandRows } from "./cli/table.ts";
-import { readers as readingCommands, testedElsewhere } from "./cli/without-rows.ts";
+import { testedElsewhere } from "./cli/without-rows.ts";
 import { publicMethods, readers as readingMethods } from "./library/surface.ts";
 import { libraryRows } from "./library/table.ts";
 
-test("every command has a row, only reads, or names its test", async () => {
+test("every command that changes a cluster has a row, or names its test", async () => {
   const loaded = await Promise.all(registry.map(({ load }) => load()));
-  const commands = registry.filter((_, at) => loaded[at]?.helpOnly !== true).map(({ name }) => name);
+  const commands = registry
+    .filter((_, at) => loaded[at] === undefined || loaded[at].page?.writes === "cluster")
+    .map(({ name }) => name);
 
   const withRows = new Set(commandRows.filter(({ error }) => error === undefined).map(commandOf));
-  expect([...withRows, ...readingCommands, ...Object.values(testedElsewhere).flat()].sort()).toEqual(
-    commands.sort(),
-  );
+  expect([...withRows, ...Object.values(testedElsewhere).flat()].sort()).toEqual(commands.sort());
 });
 
 test("the named tests exist, and mention their commands", () => {

@@ -20,8 +20,8 @@ what this page says about a [command](#commands).
 - A value follows a space or \`=\`: \`-name web\`, \`-name=web\`.
 - A boolean flag takes a value only with \`=\`: \`-stale\`, \`-stale=false\`.
 - Flags go after the command and before its arguments. \`--\` ends the flags.
-- A command that takes no arguments ignores stray ones, and all flags after them. It warns on standard error and names
-  the likely cause: \`-local false\`, a pasted \`–\` or curly quotes.
+- A command that takes no arguments ignores stray ones with a warning. A command that writes fails instead if that would
+  drop one of its flags, as in \`-reason=kernel update -service=web\` or \`-local false\`.
 - You can repeat a flag if its description says so.
 - In \`lock\`, \`queue run\`, \`watch\` and \`exec\`, all words after the child's name belong to the child, including \`-h\`
   and \`--\`. One \`--\` may precede that name. \`connect envoy\` passes the words after \`--\` to Envoy.

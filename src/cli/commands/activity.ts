@@ -30,6 +30,7 @@ const flags = {
 
 export const activityCommand = defineCommand({
   usage: "activity [options] [WORD...]",
+  writes: "nothing",
   about: `Lists what changed, newest first: health, keys, config entries, service instances, drains, weights,
 maintenance, nodes and leaders. An automatic removal has its reason.
 

@@ -89,6 +89,7 @@ function permissiveTlsWarning(entry: JsonRecord): string | undefined {
 
 export const configReadCommand = defineCommand({
   usage: "config read [options] -kind <config kind> -name <config name>",
+  writes: "nothing",
   about: `Shows a config entry.
 
     $ {program} config read -kind service-defaults -name web`,
@@ -113,6 +114,7 @@ export const configReadCommand = defineCommand({
 
 export const configWriteCommand = defineCommand({
   usage: "config write [options] <configuration>",
+  writes: "cluster",
   about: `Writes the config entry in a file, which may be HCL or JSON; "-" is standard input.
 
     $ cat web.hcl
@@ -149,6 +151,7 @@ JSON may have trailing commas.`,
 
 export const configListCommand = defineCommand({
   usage: "config list [options] -kind <config kind>",
+  writes: "nothing",
   about: `Lists the names of the config entries of a kind.
 
     $ {program} config list -kind service-defaults`,
@@ -180,6 +183,8 @@ export const configListCommand = defineCommand({
 
 export const configDeleteCommand = defineCommand({
   usage: "config delete [options] ([-kind <config kind> -name <config name>] | [-f FILENAME])",
+  writes: "cluster",
+  ignoresArguments: true,
   about: `Deletes a config entry.
 
     $ {program} config delete -kind service-defaults -name web`,

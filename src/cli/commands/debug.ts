@@ -40,6 +40,7 @@ const flags = {
 
 export const debugCommand = defineCommand({
   usage: "debug [options]",
+  writes: "files",
   about: `Captures an agent's configuration, host information, members, metrics and logs for the given duration, into
 an archive in the working directory.
 

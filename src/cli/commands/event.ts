@@ -8,6 +8,7 @@ import { compileRegexp } from "../go-regexp.ts";
 
 export const eventCommand = defineCommand({
   usage: "event [options] [payload]",
+  writes: "cluster",
   about: `Fires a user event in the datacenter.
 
     $ {program} event -name=deploy v1.4.2

@@ -129,6 +129,7 @@ async function run(context: Context, client: HttpClient, job: RemoteJob): Promis
 
 export const execCommand = defineCommand({
   usage: "exec [options] [-|command...]",
+  writes: "cluster",
   childAt: 0,
   about: `Runs a command on the nodes of the cluster and shows what it prints.
 

@@ -6,6 +6,7 @@ import { boolFlag } from "../../lib/go/flag-table.ts";
 
 export const forceLeaveCommand = defineCommand({
   usage: "force-leave [options] name",
+  writes: "cluster",
   about: `Moves a member to the "left" state, for failed nodes that will not return.
 
     $ {program} force-leave web-3

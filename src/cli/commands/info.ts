@@ -7,6 +7,7 @@ import { formatFlag, isJsonWanted, printJson } from "../output/format.ts";
 
 export const infoCommand = defineCommand({
   usage: "info [options]",
+  writes: "nothing",
   about: `Shows the agent's statistics, for debugging.
 
     $ {program} info

@@ -10,6 +10,7 @@ const urlProblem = "expected the host or host:port of a member's gossip listener
 
 export const joinCommand = defineCommand({
   usage: "join [options] address ...",
+  writes: "cluster",
   about: `Joins the running agent to a cluster, given the address of one or more of its members.
 
     $ {program} join 10.0.0.1 10.0.0.2

@@ -5,6 +5,7 @@ const keyBytes = 32;
 
 export const keygenCommand = defineCommand({
   usage: "keygen",
+  writes: "nothing",
   about: `Generates a 32-byte gossip encryption key, in the format that the agent's configuration accepts.
 
     $ {program} keygen`,

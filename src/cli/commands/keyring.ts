@@ -11,6 +11,8 @@ const relayFactorMax = 5;
 
 const page = {
   usage: "keyring [options]",
+  writes: "cluster",
+  ignoresArguments: true,
   about: `Lists and changes the gossip encryption keys on every node of the LAN and WAN pools, so that keys can be
 rotated while the cluster runs.
 

@@ -7,6 +7,7 @@ import { withProgress } from "../output/progress.ts";
 
 export const leaveCommand = defineCommand({
   usage: "leave [options]",
+  writes: "cluster",
   about: `Makes the agent leave its cluster gracefully and shut down.
 
     $ {program} leave

@@ -61,6 +61,8 @@ async function noteDrains(
 
 export const maintCommand = defineCommand({
   usage: "maint [options]",
+  writes: "cluster",
+  ignoresArguments: true,
   about: `Puts the agent's node, or one of its services, into maintenance mode: a critical check excludes it from DNS
 and from queries for healthy instances.
 

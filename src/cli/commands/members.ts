@@ -90,6 +90,7 @@ const detailedHeader = ["Node", "Address", "Status", "Tags"];
 
 export const membersCommand = defineCommand({
   usage: "members [options]",
+  writes: "nothing",
   about: `Lists the members of the cluster as the agent sees them.
 
     $ {program} members

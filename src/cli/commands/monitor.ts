@@ -11,6 +11,7 @@ const backlogLengthMax = 1024 * 1024;
 
 export const monitorCommand = defineCommand({
   usage: "monitor [options]",
+  writes: "nothing",
   about: `Streams the agent's log, including levels below the agent's own log level.
 
     $ {program} monitor -log-level=debug

@@ -6,6 +6,8 @@ import { withProgress } from "../output/progress.ts";
 
 export const reloadCommand = defineCommand({
   usage: "reload",
+  writes: "cluster",
+  ignoresArguments: true,
   about: `Reloads the agent's configuration files, like SIGHUP.
 
     $ {program} reload`,

@@ -54,6 +54,7 @@ async function findWan(client: HttpClient, names: readonly [string, string]): Pr
 
 export const rttCommand = defineCommand({
   usage: "rtt [options] node1 [node2]",
+  writes: "nothing",
   about: `Prints the round-trip time that the network coordinates of two nodes predict.
 
     $ {program} rtt web-1 db-1

@@ -5,6 +5,7 @@ import { boolFlag, stringFlag } from "../../lib/go/flag-table.ts";
 
 export const validateCommand = defineCommand({
   usage: "validate [options] FILE_OR_DIRECTORY...",
+  writes: "nothing",
   about: `Validates configuration files as the agent would load them.
 
     $ {program} validate /etc/proconsul.d

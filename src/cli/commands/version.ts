@@ -46,6 +46,7 @@ function renderJson(build: CliBuild): string {
 
 export const versionCommand = defineCommand({
   usage: "version [options]",
+  writes: "nothing",
   about: `Prints the version of this program and the Consul version that it is compatible with.
 
     $ {program} version

@@ -126,6 +126,7 @@ async function follow(context: Context, client: HttpClient, watch: Watch): Promi
 
 export const watchCommand = defineCommand({
   usage: "watch [options] [child...]",
+  writes: "nothing",
   childAt: 0,
   about: `Watches data in the cluster.
 

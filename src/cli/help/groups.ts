@@ -185,7 +185,7 @@ CONSUL_HTTP_TOKEN and the other connection variables do not apply. Sites may run
 /** Returns a group's command. The subcommand list is appended when help is printed. */
 export function groupCommand(name: string): Command {
   const group = must(groups[name], `the group ${name} has a row`);
-  const page = { usage: `${name} ${group.tail}`, about: group.about, flags: {} };
+  const page = { usage: `${name} ${group.tail}`, about: group.about, flags: {}, writes: "nothing" } as const;
   return {
     helpOnly: true,
     page,

@@ -34,7 +34,8 @@ function typographicQuote({ argv }: SplitLine): string | undefined {
   return `The shell does not take ${describeCharacter(opening)} for a quote: write " or '.`;
 }
 
-function separateSwitchValue({ table, argv, rest }: SplitLine): string | undefined {
+/** Returns a sentence about the mistake if the first argument was meant as the value of a switch. */
+export function separateSwitchValue({ table, argv, rest }: SplitLine): string | undefined {
   const name = /^--?([^=]+)$/u.exec(argv[argv.length - rest.length - 1] ?? "")?.[1] ?? "";
   const value = rest[0] ?? "";
   if (table[name]?.isBoolean !== true || !/^(?:true|false)$/iu.test(value)) return undefined;

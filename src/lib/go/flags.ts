@@ -68,13 +68,16 @@ export interface FlagReader {
  * Parses the flags and returns the remaining arguments. Throws `FlagError` at the first invalid argument, or
  * `HelpRequestedError` for `-h` and `-help`.
  */
-export function readFlagWords(reader: FlagReader, argv: readonly string[]): readonly string[] {
+export function readFlagWords(
+  reader: FlagReader,
+  argv: readonly string[],
+): { readonly rest: readonly string[]; readonly isTerminated: boolean } {
   let at = 0;
   while (at < argv.length) {
     const word = argv[at] ?? "";
     if (word.length < 2 || !word.startsWith("-")) break;
     at += 1;
-    if (word === "--") break;
+    if (word === "--") return { rest: argv.slice(at), isTerminated: true };
     const { name, inline } = splitFlagWord(word);
     const isBoolean = reader.isBoolean(name);
     if (isBoolean === undefined) {
@@ -89,7 +92,7 @@ export function readFlagWords(reader: FlagReader, argv: readonly string[]): read
     if (text === undefined) throw new FlagError(`flag needs an argument: -${name}`);
     reader.take(name, text);
   }
-  return argv.slice(at);
+  return { rest: argv.slice(at), isTerminated: false };
 }
 
 /** Builds Go's error for an invalid flag value. */

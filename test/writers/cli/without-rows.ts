@@ -1,19 +1,4 @@
-/** The commands that have no row. */
-import { allowedCommands } from "../../../src/cli/commands/sites/each/allowed.ts";
-
-/** These change no cluster. Some write local files. */
-export const readers: readonly string[] = [
-  ...[...allowedCommands]
-    .filter(([, { kind, refusedFlags }]) => kind !== "write" && refusedFlags === undefined)
-    .map(([name]) => name),
-  ...`acl auth-method read, acl token list, acl token read, connect ca get-config, connect envoy pipe-bootstrap, debug,
-  config export,
-  keygen, migrate check, monitor, operator recover inspect, operator recover plan, operator upgrade check, sites diff,
-  sites find, sites status, sites ui, snapshot decode, snapshot diff, snapshot inspect, snapshot save, tls ca create,
-  tls cert create, troubleshoot ports, troubleshoot proxy, troubleshoot upstreams, validate, version, watch`.split(
-    /,\s+/u,
-  ),
-];
+/** The commands that change a cluster and have no row. */
 
 /** Writers by the file that tests them. They act on processes, membership or whole clusters, which the rows share. */
 export const testedElsewhere: Readonly<Record<string, readonly string[]>> = {

@@ -85,6 +85,8 @@ function ttlText(ttlNs: bigint): string {
 
 export const authMethodCreateCommand = defineCommand({
   usage: "acl auth-method create -name NAME -type TYPE [options]",
+  writes: "cluster",
+  ignoresArguments: true,
   about: `Creates an auth method.
 
     $ {program} acl auth-method create -name=staff -type=oidc -max-token-ttl=8h -config=@staff.json
@@ -137,6 +139,7 @@ Binding rules determine the permissions of its logins.`,
 
 export const authMethodListCommand = defineCommand({
   usage: "acl auth-method list [options]",
+  writes: "nothing",
   about: `Lists all auth methods, without their configuration.
 
     $ {program} acl auth-method list`,
@@ -153,6 +156,7 @@ export const authMethodListCommand = defineCommand({
 
 export const authMethodReadCommand = defineCommand({
   usage: "acl auth-method read -name NAME [options]",
+  writes: "nothing",
   about: `Shows an auth method with its configuration, which may contain secrets.
 
     $ {program} acl auth-method read -name=staff`,
@@ -176,6 +180,8 @@ export const authMethodReadCommand = defineCommand({
 
 export const authMethodUpdateCommand = defineCommand({
   usage: "acl auth-method update -name NAME [options]",
+  writes: "cluster",
+  ignoresArguments: true,
   about: `Updates the given fields of an auth method; -config replaces the whole configuration.
 
     $ {program} acl auth-method update -name=staff -max-token-ttl=1h
@@ -237,6 +243,8 @@ With -no-merge, omitted fields are cleared. The type cannot be changed.`,
 
 export const authMethodDeleteCommand = defineCommand({
   usage: "acl auth-method delete -name NAME [options]",
+  writes: "cluster",
+  ignoresArguments: true,
   about: `Deletes an auth method, its binding rules and the tokens that it created.
 
     $ {program} acl auth-method delete -name=staff`,

@@ -74,6 +74,8 @@ function givenVariables(flags: FlagValues<typeof variableFlags>): AclBindingRule
 
 export const bindingRuleCreateCommand = defineCommand({
   usage: "acl binding-rule create [options]",
+  writes: "cluster",
+  ignoresArguments: true,
   about: `Creates a binding rule.
 
     $ {program} acl binding-rule create -method=cluster-a -bind-type=service \\
@@ -124,6 +126,7 @@ a policy or a templated policy.`,
 
 export const bindingRuleListCommand = defineCommand({
   usage: "acl binding-rule list [options]",
+  writes: "nothing",
   about: `Lists all binding rules, or those of one auth method.
 
     $ {program} acl binding-rule list -method=cluster-a`,
@@ -155,6 +158,7 @@ function keyOf(client: HttpClient, id: string): Promise<string> {
 
 export const bindingRuleReadCommand = defineCommand({
   usage: "acl binding-rule read -id ID [options]",
+  writes: "nothing",
   about: `Shows a binding rule.
 
     $ {program} acl binding-rule read -id=fdabbcb5`,
@@ -175,6 +179,8 @@ export const bindingRuleReadCommand = defineCommand({
 
 export const bindingRuleUpdateCommand = defineCommand({
   usage: "acl binding-rule update -id ID [options]",
+  writes: "cluster",
+  ignoresArguments: true,
   about: `Updates the given fields of a binding rule.
 
     $ {program} acl binding-rule update -id=43cb72df -bind-type=role -bind-name=web
@@ -246,6 +252,8 @@ With -no-merge, omitted fields are cleared. The auth method cannot be changed.`,
 
 export const bindingRuleDeleteCommand = defineCommand({
   usage: "acl binding-rule delete -id ID [options]",
+  writes: "cluster",
+  ignoresArguments: true,
   about: `Deletes a binding rule.
 
     $ {program} acl binding-rule delete -id=b6b85

@@ -15,6 +15,7 @@ const resetHint =
 
 export const aclBootstrapCommand = defineCommand({
   usage: "acl bootstrap [options]",
+  writes: "cluster",
   about: `Creates the initial management token and prints its secret: store it safely.
 
     $ {program} acl bootstrap

@@ -74,6 +74,8 @@ function idOf(
 
 export const policyCreateCommand = defineCommand({
   usage: "acl policy create -name NAME [options]",
+  writes: "cluster",
+  ignoresArguments: true,
   about: `Creates a policy.
 
     $ {program} acl policy create -name=web-config -rules=@web.hcl
@@ -107,6 +109,7 @@ Its rules are in HCL or JSON.`,
 
 export const policyListCommand = defineCommand({
   usage: "acl policy list [options]",
+  writes: "nothing",
   about: `Lists all policies, without their rules.
 
     $ {program} acl policy list`,
@@ -126,6 +129,7 @@ export const policyListCommand = defineCommand({
 
 export const policyReadCommand = defineCommand({
   usage: "acl policy read [options] POLICY",
+  writes: "nothing",
   about: `Shows a policy with its rules.
 
     $ {program} acl policy read -name=web-config
@@ -157,6 +161,8 @@ export const policyReadCommand = defineCommand({
 
 export const policyUpdateCommand = defineCommand({
   usage: "acl policy update [options]",
+  writes: "cluster",
+  ignoresArguments: true,
   about: `Updates the given fields of a policy.
 
     $ {program} acl policy update -name=web-config -rules=@web.hcl
@@ -210,6 +216,8 @@ With -no-merge, omitted fields are cleared.`,
 
 export const policyDeleteCommand = defineCommand({
   usage: "acl policy delete [options] -id POLICY",
+  writes: "cluster",
+  ignoresArguments: true,
   about: `Deletes a policy.
 
     $ {program} acl policy delete -name=web-config

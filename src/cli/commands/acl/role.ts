@@ -64,6 +64,8 @@ const changeFlags = {
 
 export const roleCreateCommand = defineCommand({
   usage: "acl role create -name NAME [options]",
+  writes: "cluster",
+  ignoresArguments: true,
   about: `Creates a role.
 
     $ {program} acl role create -name=web -policy-name=web-config -service-identity=web
@@ -110,6 +112,7 @@ It requires at least one policy, identity or templated policy.`,
 
 export const roleListCommand = defineCommand({
   usage: "acl role list [options]",
+  writes: "nothing",
   about: `Lists all roles.
 
     $ {program} acl role list`,
@@ -129,6 +132,7 @@ function keyOf(client: HttpClient, id: string): Promise<string> {
 
 export const roleReadCommand = defineCommand({
   usage: "acl role read [options] ROLE",
+  writes: "nothing",
   about: `Shows a role.
 
     $ {program} acl role read -name=web
@@ -156,6 +160,8 @@ export const roleReadCommand = defineCommand({
 
 export const roleUpdateCommand = defineCommand({
   usage: "acl role update [options]",
+  writes: "cluster",
+  ignoresArguments: true,
   about: `Updates a role, adding the given policies and identities to the existing ones.
 
     $ {program} acl role update -id=fdabbcb5 -name=better-name
@@ -235,6 +241,8 @@ async function keyOfName(client: HttpClient, name: string): Promise<string> {
 
 export const roleDeleteCommand = defineCommand({
   usage: "acl role delete [options] -id ROLE",
+  writes: "cluster",
+  ignoresArguments: true,
   about: `Deletes a role.
 
     $ {program} acl role delete -name=web

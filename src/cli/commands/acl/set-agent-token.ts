@@ -36,6 +36,7 @@ async function isAccessor(client: HttpClient, text: string): Promise<boolean> {
 
 export const setAgentTokenCommand = defineCommand({
   usage: "acl set-agent-token [options] TYPE TOKEN",
+  writes: "cluster",
   about: `Sets an ACL token on a running agent.
 
     $ {program} acl set-agent-token agent @agent.token

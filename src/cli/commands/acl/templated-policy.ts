@@ -47,6 +47,7 @@ function templateFormat(program: string): RowFormat<AclPolicyTemplate> {
 
 export const templateListCommand = defineCommand({
   usage: "acl templated-policy list [options]",
+  writes: "nothing",
   about: `Lists the templated policies: built-in rule sets that tokens and roles can have without a stored policy.
 
     $ {program} acl templated-policy list`,
@@ -65,6 +66,7 @@ export const templateListCommand = defineCommand({
 
 export const templateReadCommand = defineCommand({
   usage: "acl templated-policy read -name NAME [options]",
+  writes: "nothing",
   about: `Shows a templated policy with its variables.
 
     $ {program} acl templated-policy read -name=builtin/service`,
@@ -89,6 +91,7 @@ export const templateReadCommand = defineCommand({
 
 export const templatePreviewCommand = defineCommand({
   usage: "acl templated-policy preview [options]",
+  writes: "nothing",
   about: `Shows the policy that a templated policy yields.
 
     $ {program} acl templated-policy preview -name=builtin/service -var=name:api

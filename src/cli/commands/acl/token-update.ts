@@ -100,6 +100,8 @@ async function changedLinks(
 
 export const tokenUpdateCommand = defineCommand({
   usage: "acl token update [options]",
+  writes: "cluster",
+  ignoresArguments: true,
   about: `Updates the given fields of a token.
 
     $ {program} acl token update -accessor-id=4be56c77 -description="Web in Paris"

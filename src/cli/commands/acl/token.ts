@@ -57,6 +57,8 @@ export function resolveAccessor(client: HttpClient, typed: string, problem: stri
 
 export const tokenCreateCommand = defineCommand({
   usage: "acl token create [options]",
+  writes: "cluster",
+  ignoresArguments: true,
   about: `Creates a token and prints its secret.
 
     $ {program} acl token create -description="Web in Paris" -service-identity=web:paris
@@ -125,6 +127,7 @@ It requires at least one policy, role, identity or templated policy.`,
 
 export const tokenListCommand = defineCommand({
   usage: "acl token list [options]",
+  writes: "nothing",
   about: `Lists all tokens.
 
     $ {program} acl token list
@@ -144,6 +147,7 @@ Secrets are redacted without acl:write.`,
 
 export const tokenReadCommand = defineCommand({
   usage: "acl token read [options] -accessor-id TOKENID",
+  writes: "nothing",
   about: `Shows the token with the given accessor ID, or your own.
 
     $ {program} acl token read -accessor-id=4be56c77
@@ -191,6 +195,8 @@ export const tokenReadCommand = defineCommand({
 
 export const tokenCloneCommand = defineCommand({
   usage: "acl token clone [options]",
+  writes: "cluster",
+  ignoresArguments: true,
   about: `Creates a token with the same permissions as an existing one, and prints its secret.
 
     $ {program} acl token clone -accessor-id=4be56c77 -description="Second replica"`,
@@ -217,6 +223,8 @@ export const tokenCloneCommand = defineCommand({
 
 export const tokenDeleteCommand = defineCommand({
   usage: "acl token delete [options] -accessor-id TOKEN",
+  writes: "cluster",
+  ignoresArguments: true,
   about: `Deletes a token.
 
     $ {program} acl token delete -accessor-id=4be56c77

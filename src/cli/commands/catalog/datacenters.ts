@@ -6,6 +6,7 @@ import { formatFlag, isJsonWanted, printJson } from "../../output/format.ts";
 
 export const catalogDatacentersCommand = defineCommand({
   usage: "catalog datacenters [options]",
+  writes: "nothing",
   about: `Lists the known datacenters, nearest first.
 
     $ {program} catalog datacenters`,

@@ -27,6 +27,7 @@ function row(node: CatalogNode, detailed: boolean): readonly string[] {
 
 export const catalogNodesCommand = defineCommand({
   usage: "catalog nodes [options]",
+  writes: "nothing",
   about: `Lists the nodes of a datacenter.
 
     $ {program} catalog nodes

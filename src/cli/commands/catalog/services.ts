@@ -9,6 +9,7 @@ import { formatFlag, isJsonWanted, printJson } from "../../output/format.ts";
 
 export const catalogServicesCommand = defineCommand({
   usage: "catalog services [options]",
+  writes: "nothing",
   about: `Lists the services of a datacenter.
 
     $ {program} catalog services

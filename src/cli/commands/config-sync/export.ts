@@ -18,6 +18,7 @@ import { availableKinds, openTarget, readFailure, targetFlags } from "./target.t
 
 export const configExportCommand = defineCommand({
   usage: "config export [options] DIR",
+  writes: "files",
   about: `Writes policies, roles, config entries and prepared queries to DIR, as files for "config sync".
 
     $ {program} config export cluster/

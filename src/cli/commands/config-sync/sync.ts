@@ -36,6 +36,7 @@ const driftExit = 2;
 
 export const configSyncCommand = defineCommand({
   usage: "config sync [options] DIR OWNER",
+  writes: "cluster",
   about: `Makes policies, roles, config entries and prepared queries equal to the files under DIR.
 
     $ {program} config sync -dry-run -diff cluster/ platform

@@ -8,6 +8,7 @@ import { isJsonWanted, jsonOnlyFormatFlag } from "../../output/format.ts";
 
 export const connectCaGetConfigCommand = defineCommand({
   usage: "connect ca get-config [options]",
+  writes: "nothing",
   about: `Shows the CA configuration, in the format that "{program} connect ca set-config" accepts.
 
     $ {program} connect ca get-config > ca.json

@@ -13,6 +13,8 @@ const force = "force-without-cross-signing";
 
 export const connectCaSetConfigCommand = defineCommand({
   usage: "connect ca set-config [options]",
+  writes: "cluster",
+  ignoresArguments: true,
   about: `Updates the CA configuration.
 
     $ cat ca.json

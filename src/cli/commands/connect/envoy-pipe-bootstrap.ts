@@ -10,6 +10,7 @@ const timeoutMs = 10_000;
 
 export const pipeBootstrapCommand = defineCommand({
   usage: "connect envoy pipe-bootstrap PATH",
+  writes: "files",
   about: `Writes standard input to the named pipe PATH, and removes the pipe once it has been read.
 
     $ {program} connect envoy pipe-bootstrap /tmp/bootstrap.pipe < bootstrap.json

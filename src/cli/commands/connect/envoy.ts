@@ -18,6 +18,8 @@ interface Chosen {
 
 export const connectEnvoyCommand = defineCommand({
   usage: "connect envoy [options] [-- pass-through options]",
+  writes: "cluster",
+  valuesAt: 0,
   about: `Starts Envoy as a sidecar proxy or gateway, configured by the agent over xDS.
 
     $ {program} connect envoy -sidecar-for web

@@ -82,6 +82,8 @@ function nameIn(text: string, what: string): string {
 
 export const connectExposeCommand = defineCommand({
   usage: "connect expose [options]",
+  writes: "cluster",
+  ignoresArguments: true,
   about: `Makes a service of the mesh reachable through an ingress gateway: adds it to the gateway's config entry, and
 allows the gateway to connect to it.
 

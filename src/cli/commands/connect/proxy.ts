@@ -51,6 +51,7 @@ type Context = CommandContext<typeof flags>;
 
 export const connectProxyCommand = defineCommand({
   usage: "connect proxy [options]",
+  writes: "cluster",
   about: `Runs the built-in L4 proxy until interrupted.
 
     $ {program} connect proxy -sidecar-for web

@@ -19,6 +19,8 @@ const again = "May be given several times.";
 
 export const connectRedirectTrafficCommand = defineCommand({
   usage: "connect redirect-traffic [options]",
+  writes: "cluster",
+  ignoresArguments: true,
   about: `Installs rules that redirect the IPv4 TCP traffic of this host, or of a network namespace, through a
 transparent proxy.
 

@@ -27,6 +27,7 @@ function cells({ Time, Node, ServiceID, CheckID, From, To }: Transition): readon
 
 export const healthHistoryCommand = defineCommand({
   usage: "health history [options]",
+  writes: "nothing",
   about: `Lists the last status changes of health checks, newest first, with the output of each check at that moment.
 
     $ {program} health history -service=web

@@ -20,6 +20,7 @@ function cells({ Service, MinHealthyPercent, Passing, Instances, Kept }: HealthF
 
 export const healthMinHealthyCommand = defineCommand({
   usage: "health min-healthy [options] [SERVICE]",
+  writes: "cluster",
   about: `Shows or sets the minimum healthy share of a service.
 
     $ {program} health min-healthy -percent=50 web

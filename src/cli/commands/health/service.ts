@@ -163,6 +163,7 @@ async function readInstances(
 
 export const healthServiceCommand = defineCommand({
   usage: "health service [options] NAME",
+  writes: "nothing",
   about: `Lists the instances of a service with their node, address and health, and the output of failing checks.
 
     $ {program} health service web

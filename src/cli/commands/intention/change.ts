@@ -128,6 +128,7 @@ async function replace(client: HttpClient, { body, ...names }: Wanted): Promise<
 
 export const intentionCreateCommand = defineCommand({
   usage: "intention create [options] SRC DST",
+  writes: "cluster",
   about: `Creates an intention: the service SRC may connect to DST, or with "-deny" it may not.
 
     $ {program} intention create web db
@@ -187,6 +188,7 @@ With "-file", the arguments are files with intentions in JSON; "-" is standard i
 
 export const intentionDeleteCommand = defineCommand({
   usage: "intention delete [options] SRC DST",
+  writes: "cluster",
   about: `Deletes the intention between two services, or the one with an ID.
 
     $ {program} intention delete web db`,

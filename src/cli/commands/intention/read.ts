@@ -34,6 +34,7 @@ const failedExit = 2;
 
 export const intentionCheckCommand = defineCommand({
   usage: "intention check [options] SRC DST",
+  writes: "nothing",
   about: `Checks whether a service may connect to another.
 
     $ {program} intention check web db`,
@@ -91,6 +92,7 @@ function details(found: ShownIntention): readonly (readonly string[])[] {
 
 export const intentionGetCommand = defineCommand({
   usage: "intention get [options] SRC DST",
+  writes: "nothing",
   about: `Shows the intention between two services, or the one with an ID.
 
     $ {program} intention get web db`,
@@ -127,6 +129,7 @@ export const intentionGetCommand = defineCommand({
 
 export const intentionListCommand = defineCommand({
   usage: "intention list [options]",
+  writes: "nothing",
   about: `Lists the intentions in order of precedence.
 
     $ {program} intention list`,
@@ -152,6 +155,7 @@ export const intentionListCommand = defineCommand({
 
 export const intentionMatchCommand = defineCommand({
   usage: "intention match [options] SRC|DST",
+  writes: "nothing",
   about: `Lists the intentions that match a service as destination or source, in order of precedence.
 
     $ {program} intention match db

@@ -4,6 +4,7 @@ import { machineFlags, machineHelp, runSetup } from "./setup.ts";
 
 export const clusterInitCommand = defineCommand({
   usage: "cluster init [options]",
+  writes: "cluster",
   about: `Makes this machine the first server of a new cluster, with TLS, gossip encryption and ACLs that deny by default.
 
     $ {program} cluster init -datacenter=ams

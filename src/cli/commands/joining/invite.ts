@@ -29,6 +29,7 @@ type Context = CommandContext<typeof inviteFlags>;
 
 export const clusterInviteCommand = defineCommand({
   usage: "cluster invite [options]",
+  writes: "cluster",
   about: `Prints the command that joins another machine to this cluster.
 
     $ {program} cluster invite -server

@@ -17,6 +17,7 @@ async function readInvitation(host: CliHost, word: string, file: string | undefi
 
 export const clusterJoinCommand = defineCommand({
   usage: "cluster join [options] [INVITATION]",
+  writes: "cluster",
   about: `Adds this machine to a cluster, with an invitation from "{program} cluster invite".
 
     $ {program} cluster join -address=10.0.0.1:8300 -invitation-file=invitation.txt

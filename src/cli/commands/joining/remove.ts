@@ -7,6 +7,7 @@ import { connectAsManager, managerFlags } from "./manager.ts";
 
 export const clusterRemoveCommand = defineCommand({
   usage: "cluster remove [options] NODE",
+  writes: "cluster",
   about: `Retires a stopped or lost machine: revokes its tokens from "cluster init" or "cluster join", removes it from
 the catalog, gossip and Raft, and frees its name.
 

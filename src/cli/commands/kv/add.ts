@@ -7,6 +7,7 @@ import { keyFlags, optionalMs } from "../locks/options.ts";
 
 export const kvAddCommand = defineCommand({
   usage: "kv add [options] KEY [N]",
+  writes: "cluster",
   about: `Adds an integer, by default 1, to the value of a key atomically, and prints the sum.
 
     $ {program} kv add builds/last

@@ -19,6 +19,7 @@ async function hasKeys(client: HttpClient, folder: string): Promise<boolean> {
 
 export const kvDeleteCommand = defineCommand({
   usage: "kv delete [options] KEY_OR_PREFIX",
+  writes: "cluster",
   about: `Deletes a key or a tree of keys.
 
     $ {program} kv delete redis/maxconns

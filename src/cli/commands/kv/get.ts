@@ -119,6 +119,7 @@ async function readMany(context: Context, client: HttpClient, prefix: string): P
 
 export const kvGetCommand = defineCommand({
   usage: "kv get [options] [KEY_OR_PREFIX]",
+  writes: "nothing",
   about: `Prints the value of a key as it was stored.
 
     $ {program} kv get redis/maxconns

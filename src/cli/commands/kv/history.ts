@@ -156,6 +156,7 @@ async function listVersions(context: Context, client: HttpClient, key: string): 
 
 export const kvHistoryCommand = defineCommand({
   usage: "kv history [options] KEY_OR_PREFIX",
+  writes: "nothing",
   about: `Lists the versions of a key, newest first, with the time of each change and the name or accessor ID of the
 token that made it.
 

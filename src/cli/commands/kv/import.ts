@@ -17,6 +17,7 @@ const listedKeysMax = 20;
 
 export const kvImportCommand = defineCommand({
   usage: "kv import [DATA]",
+  writes: "cluster",
   about: `Imports keys from the JSON that "{program} kv export" writes, or that /v1/kv/?recurse returns.
 
     $ {program} kv import @vault.json

@@ -94,6 +94,7 @@ async function setRule(context: Context, prefix: string): Promise<void> {
 
 export const kvKeepCommand = defineCommand({
   usage: "kv keep [options] [PREFIX]",
+  writes: "cluster",
   about: `Keeps the replaced and deleted values of the keys with a prefix, for differences and reverts.
 
     $ {program} kv keep redis/

@@ -8,6 +8,7 @@ import { keyFlags } from "../locks/options.ts";
 
 export const kvLocksCommand = defineCommand({
   usage: "kv locks [options] [PREFIX]",
+  writes: "nothing",
   about: `Lists the holders of the locks under a prefix, and their waiters in order of service.
 
     $ {program} kv locks jobs/

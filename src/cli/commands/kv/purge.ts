@@ -7,6 +7,7 @@ import { withProgress } from "../../output/progress.ts";
 
 export const kvPurgeCommand = defineCommand({
   usage: "kv purge [options] KEY_OR_PREFIX",
+  writes: "cluster",
   about: `Removes the earlier versions of a key from all servers, for example after a secret has leaked.
 
     $ {program} kv purge redis/password

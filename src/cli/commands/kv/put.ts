@@ -67,6 +67,8 @@ const successes: Readonly<Record<KvCondition["kind"], string>> = {
 
 export const kvPutCommand = defineCommand({
   usage: "kv put [options] KEY [DATA]",
+  writes: "cluster",
+  valuesAt: 1,
   about: `Writes the value of a key.
 
     $ {program} kv put redis/maxconns 5

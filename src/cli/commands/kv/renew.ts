@@ -5,6 +5,7 @@ import { connectForCoordination, keyFlags, optionalMs } from "../locks/options.t
 
 export const kvRenewCommand = defineCommand({
   usage: "kv renew [options] KEY",
+  writes: "cluster",
   about: `Sets a new TTL on a key that already has one, without changing its value or waking its watchers.
 
     $ {program} kv renew -ttl=30s deploy/running

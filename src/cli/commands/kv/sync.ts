@@ -35,6 +35,7 @@ const reasonsShownMax = 20;
 
 export const kvSyncCommand = defineCommand({
   usage: "kv sync [options] DIR PREFIX",
+  writes: "cluster",
   about: `Makes the keys under PREFIX equal to the files under DIR, in one atomic change.
 
     $ {program} kv sync -dry-run -diff config/ shop/

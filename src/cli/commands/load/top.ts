@@ -31,6 +31,7 @@ type Context = CommandContext<typeof flags>;
 
 export const topCommand = defineCommand({
   usage: "top [options]",
+  writes: "nothing",
   about: `Shows the heaviest callers of the last minute across all servers, or the latest slow requests.
 
     $ {program} top -by=token

@@ -7,6 +7,7 @@ import { waitFlags, waitOptions } from "./options.ts";
 
 export const barrierCommand = defineCommand({
   usage: "barrier [options] KEY",
+  writes: "cluster",
   about: `Waits until -count processes wait at the same key, and then lets them all continue.
 
     $ {program} barrier -count=3 deploy/ready

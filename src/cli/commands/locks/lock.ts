@@ -117,6 +117,7 @@ async function releaseLock(context: Context, lock: SharedLock): Promise<void> {
 
 export const lockCommand = defineCommand({
   usage: "lock [options] prefix child...",
+  writes: "cluster",
   childAt: 1,
   about: `Acquires the lock at a KV prefix, runs a child process while it is held, and releases it.
 

@@ -60,6 +60,7 @@ async function newToken(context: Context): Promise<AclToken | undefined> {
 
 export const loginCommand = defineCommand({
   usage: "login [options]",
+  writes: "cluster",
   about: `Logs in through an auth method and writes the resulting token to a file.
 
     $ {program} login -method=cluster-a -token-sink-file=consul.token \\

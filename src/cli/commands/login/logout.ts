@@ -5,6 +5,7 @@ import { CommandFailure, defineCommand, orFail } from "../../command.ts";
 
 export const logoutCommand = defineCommand({
   usage: "logout [options]",
+  writes: "cluster",
   about: `Destroys the given token, which must have been created by "{program} login".
 
     $ {program} logout -token-file=consul.token`,

@@ -95,6 +95,7 @@ async function gatherFacts(
 
 export const migrateCheckCommand = defineCommand({
   usage: "migrate check [options]",
+  writes: "nothing",
   about: `Checks whether a running cluster of Consul 1.7 or newer can switch to Proconsul.
 
     $ {program} migrate check -config-dir=/etc/consul.d

@@ -223,6 +223,7 @@ async function migrateTokens(given: Context): Promise<number> {
 
 export const migrateTokensCommand = defineCommand({
   usage: "migrate tokens [options]",
+  writes: "cluster",
   about: `Converts the legacy ACL tokens of a Consul cluster to policies, with the same secrets and permissions.
 
     $ {program} migrate tokens -dry-run

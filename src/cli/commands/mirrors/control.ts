@@ -8,6 +8,7 @@ import { exitCodes, mirrorFlags, nameOf, orMirrorFailure, renderPrefix, reportOu
 
 export const mirrorPauseCommand = defineCommand({
   usage: "mirror pause [options] NAME",
+  writes: "cluster",
   about: `Stops copying, and allows local writes to the mirrored keys until the mirror resumes.
 
     $ {program} mirror pause config`,
@@ -24,6 +25,7 @@ export const mirrorPauseCommand = defineCommand({
 
 export const mirrorResumeCommand = defineCommand({
   usage: "mirror resume [options] NAME",
+  writes: "cluster",
   about: `Resumes a paused or stopped mirror, which replaces any local changes.
 
     $ {program} mirror resume config
@@ -47,6 +49,7 @@ A mirror with a -delay waits that long before it replaces or deletes keys, or st
 
 export const mirrorDeleteCommand = defineCommand({
   usage: "mirror delete [options] NAME",
+  writes: "cluster",
   about: `Deletes a mirror, and leaves its keys writable.
 
     $ {program} mirror delete config`,

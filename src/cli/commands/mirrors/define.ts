@@ -125,6 +125,7 @@ async function applyFlags(context: Context, Name: string, stored: Settings): Pro
 
 export const mirrorCreateCommand = defineCommand({
   usage: "mirror create [options] -name=NAME -from=URL -prefix=PREFIX",
+  writes: "cluster",
   about: `Makes this cluster's leader copy a KV prefix from another Proconsul or Consul cluster.
 
     $ {program} mirror create -name=config -from=http://hub.example.com:8500 -prefix=app/
@@ -154,6 +155,7 @@ to the source prefix.`,
 
 export const mirrorUpdateCommand = defineCommand({
   usage: "mirror update [options] NAME",
+  writes: "cluster",
   about: `Changes the given settings of a mirror, and keeps the others.
 
     $ {program} mirror update -delay=5m config

@@ -31,6 +31,7 @@ function cellsOf(mirror: Mirror): readonly string[] {
 
 export const mirrorListCommand = defineCommand({
   usage: "mirror list [options]",
+  writes: "nothing",
   about: `Lists the mirrors with their local prefix, state and lag.
 
     $ {program} mirror list
@@ -48,6 +49,7 @@ export const mirrorListCommand = defineCommand({
 
 export const mirrorReadCommand = defineCommand({
   usage: "mirror read [options] NAME",
+  writes: "nothing",
   about: `Shows a mirror, its lag, its last error, and any deletion that awaits confirmation.
 
     $ {program} mirror read config`,

@@ -109,6 +109,8 @@ function definitionOf(row: NamespaceRow): Uint8Array {
 
 export const namespaceCreateCommand = defineCommand({
   usage: "namespace create [options] -name NAME",
+  writes: "cluster",
+  ignoresArguments: true,
   about: `Creates a namespace, or replaces the definition of an existing one.
 
     $ {program} namespace create -name=shop -description="Team Shop" -max-keys=10000`,
@@ -134,6 +136,8 @@ export const namespaceCreateCommand = defineCommand({
 
 export const namespaceUpdateCommand = defineCommand({
   usage: "namespace update [options] -name NAME",
+  writes: "cluster",
+  ignoresArguments: true,
   about: `Changes the given fields of a namespace, and keeps the others.
 
     $ {program} namespace update -name=shop -max-instances=500`,
@@ -157,6 +161,7 @@ export const namespaceUpdateCommand = defineCommand({
 
 export const namespaceWriteCommand = defineCommand({
   usage: "namespace write [options] FILE",
+  writes: "cluster",
   about: `Creates or replaces a namespace from a definition in HCL or JSON.
 
     $ {program} namespace write shop.hcl
@@ -175,6 +180,7 @@ export const namespaceWriteCommand = defineCommand({
 
 export const namespaceDeleteCommand = defineCommand({
   usage: "namespace delete [options] NAME",
+  writes: "cluster",
   about: `Deletes a namespace with its keys, sessions, services, config entries and ACLs.
 
     $ {program} namespace delete shop`,

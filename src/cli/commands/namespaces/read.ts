@@ -16,6 +16,7 @@ const listFailure = (reason: string): string => `Error listing namespaces: ${rea
 
 export const namespaceReadCommand = defineCommand({
   usage: "namespace read [options] NAME",
+  writes: "nothing",
   about: `Shows a namespace.
 
     $ {program} namespace read shop`,
@@ -34,6 +35,7 @@ export const namespaceReadCommand = defineCommand({
 
 export const namespaceListCommand = defineCommand({
   usage: "namespace list [options]",
+  writes: "nothing",
   about: `Lists the namespaces in which the token has any permission.
 
     $ {program} namespace list`,
@@ -61,6 +63,7 @@ function usageCells({ Name, Usage, Quota }: NamespaceRow): readonly string[] {
 
 export const namespaceUsageCommand = defineCommand({
   usage: "namespace usage [options]",
+  writes: "nothing",
   about: `Shows the usage of each namespace, followed by its quota where it has one.
 
     $ {program} namespace usage
@@ -85,6 +88,7 @@ Requires operator:read, or read access to all keys, services, sessions and ACLs 
 
 export const namespaceServicesCommand = defineCommand({
   usage: "namespace services [options]",
+  writes: "nothing",
   about: `Lists the services of all namespaces.
 
     $ {program} namespace services`,

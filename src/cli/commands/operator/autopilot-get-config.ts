@@ -7,6 +7,7 @@ import { formatFlag, isJsonWanted, printJson } from "../../output/format.ts";
 
 export const autopilotGetConfigCommand = defineCommand({
   usage: "operator autopilot get-config [options]",
+  writes: "nothing",
   about: `Shows the Autopilot configuration.
 
     $ {program} operator autopilot get-config`,

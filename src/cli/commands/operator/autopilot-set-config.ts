@@ -17,6 +17,8 @@ function durationText(ns: bigint | undefined): string | undefined {
 
 export const autopilotSetConfigCommand = defineCommand({
   usage: "operator autopilot set-config [options]",
+  writes: "cluster",
+  ignoresArguments: true,
   about: `Updates the Autopilot configuration.
 
     $ {program} operator autopilot set-config -cleanup-dead-servers=true -min-quorum=3

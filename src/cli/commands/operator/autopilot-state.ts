@@ -9,6 +9,7 @@ import { formatFlag, isJsonWanted } from "../../output/format.ts";
 
 export const autopilotStateCommand = defineCommand({
   usage: "operator autopilot state [options]",
+  writes: "nothing",
   about: `Shows the servers and their health as Autopilot sees them.
 
     $ {program} operator autopilot state`,

@@ -26,6 +26,7 @@ function explainFailure(reason: string, error: Error): string {
 
 export const diagnoseCommand = defineCommand({
   usage: "operator diagnose [options]",
+  writes: "nothing",
   about: `Queries every server, and explains why there is no leader, which servers are missing and what is safe to do.
 
     $ {program} operator diagnose
@@ -111,6 +112,7 @@ function print(
 
 export const mayStopCommand = defineCommand({
   usage: "operator may-stop [options]",
+  writes: "cluster",
   about: `Checks whether the agent can stop without loss of quorum.
 
     $ {program} operator may-stop -wait=5m -hold=1m && reboot`,

@@ -7,6 +7,7 @@ import { formatFlag, isJsonWanted, printJson } from "../../output/format.ts";
 
 export const externalChecksCommand = defineCommand({
   usage: "operator external-checks [options]",
+  writes: "nothing",
   about: `Lists the checks of nodes and services without an agent, each with the agent that runs it, or the reason why
 none does.
 

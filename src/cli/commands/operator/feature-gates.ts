@@ -29,6 +29,7 @@ function tableOf(gates: readonly FeatureGateRow[]): readonly (readonly string[])
 
 export const featureListCommand = defineCommand({
   usage: "operator feature list [options]",
+  writes: "nothing",
   about: `Lists the feature gates.
 
     $ {program} operator feature list`,
@@ -48,6 +49,7 @@ export const featureListCommand = defineCommand({
 
 export const featureGetCommand = defineCommand({
   usage: "operator feature get [options] NAME",
+  writes: "nothing",
   about: `Shows a feature gate.
 
     $ {program} operator feature get consul-ai`,
@@ -67,6 +69,7 @@ export const featureGetCommand = defineCommand({
 
 export const featureSetCommand = defineCommand({
   usage: "operator feature set [options] NAME enabled|disabled",
+  writes: "cluster",
   about: `Stores the desired state of a feature gate.
 
     $ {program} operator feature set consul-ai enabled

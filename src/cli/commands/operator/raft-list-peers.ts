@@ -25,6 +25,7 @@ function trailing(server: RaftServer, leaderIndex: number): string {
 
 export const raftListPeersCommand = defineCommand({
   usage: "operator raft list-peers [options]",
+  writes: "nothing",
   about: `Lists the servers in the Raft configuration, and how far each lags behind the leader.
 
     $ {program} operator raft list-peers

@@ -7,6 +7,8 @@ import { operatorCommand } from "../../operator-command.ts";
 
 export const raftRemovePeerCommand = defineCommand({
   usage: "operator raft remove-peer [options]",
+  writes: "cluster",
+  ignoresArguments: true,
   about: `Removes a server from the Raft configuration, for a server that is gone but still counts towards the quorum.
 
     $ {program} operator raft remove-peer -address=10.0.0.3:8300

@@ -8,6 +8,8 @@ import { withProgress } from "../../output/progress.ts";
 
 export const raftTransferLeaderCommand = defineCommand({
   usage: "operator raft transfer-leader [options]",
+  writes: "cluster",
+  ignoresArguments: true,
   about: `Transfers leadership to the given server, or to one that the leader picks.
 
     $ {program} operator raft transfer-leader`,

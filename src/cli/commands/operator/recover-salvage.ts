@@ -6,6 +6,7 @@ import { withProgress } from "../../output/progress.ts";
 
 export const recoverSalvageCommand = defineCommand({
   usage: "operator recover salvage [options] DATA-DIR",
+  writes: "cluster",
   about: `Keeps the newest intact snapshot of a stopped server, and the log entries up to the first damage.
 
     $ {program} operator recover salvage /var/lib/proconsul

@@ -29,6 +29,7 @@ type Output = Pick<CommandContext, "out" | "table" | "inline">;
 
 export const recoverInspectCommand = defineCommand({
   usage: "operator recover inspect [options] DATA-DIR",
+  writes: "nothing",
   about: `Shows the ID, last log entry, snapshot and Raft configuration of a stopped server.
 
     $ {program} operator recover inspect -format=json /var/lib/proconsul > server1.json
@@ -48,6 +49,7 @@ Reads a copy of the log and snapshots in the temporary directory, which needs th
 
 export const recoverPlanCommand = defineCommand({
   usage: "operator recover plan [options] DATA-DIR|REPORT...",
+  writes: "nothing",
   about: `Compares the surviving servers, names the newest log and states what may be lost.
 
     $ {program} operator recover plan -format=json -lost=10.0.0.2:8300 -lost=10.0.0.3:8300 server1.json > plan.json
@@ -78,6 +80,7 @@ Reports and plans may be UTF-8 or UTF-16, as PowerShell writes them.`,
 
 export const recoverApplyCommand = defineCommand({
   usage: "operator recover apply [options] -plan=FILE DATA-DIR",
+  writes: "cluster",
   about: `Prepares a stopped server for a recovery: copies its raft directory, and writes raft/peers.json.
 
     $ {program} operator recover apply -plan=plan.json /var/lib/proconsul

@@ -8,6 +8,7 @@ import { saveSnapshot } from "../snapshot/save.ts";
 
 export const resumeReplicationCommand = defineCommand({
   usage: "operator resume-replication [options] FILE",
+  writes: "cluster",
   about: `Saves a snapshot of a secondary datacenter to FILE, then lets replication delete or overwrite the ACL objects
 and config entries that did not come from the primary datacenter.
 

@@ -13,6 +13,7 @@ const stepsForConsul = [
 
 export const rollbackCheckCommand = defineCommand({
   usage: "operator rollback check [options]",
+  writes: "cluster",
   about: `Checks whether a server that runs Consul 1.16 or the previous release could join now, and lists the obstacles.
 
     $ {program} operator rollback check -to=consul

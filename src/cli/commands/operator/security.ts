@@ -33,6 +33,7 @@ async function keptValues(
 
 export const securityCommand = defineCommand({
   usage: "operator security [options]",
+  writes: "nothing",
   about: `Audits the agent's security settings, and shows how to fix each finding.
 
     $ {program} operator security

@@ -11,6 +11,7 @@ type Usage = ReadonlyMap<string, ServiceUsage>;
 
 export const usageInstancesCommand = defineCommand({
   usage: "operator usage instances [options]",
+  writes: "nothing",
   about: `Counts the services, service instances and nodes of a datacenter: the agent's own, or all.
 
     $ {program} operator usage instances

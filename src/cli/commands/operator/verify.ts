@@ -18,6 +18,7 @@ function explainFailure(reason: string, error: Error): string {
 
 export const verifyCommand = defineCommand({
   usage: "operator verify [options]",
+  writes: "nothing",
   about: `Compares the log and the state of every server with the leader's, and names the tables that differ.
 
     $ {program} operator verify

@@ -35,6 +35,7 @@ function parseTerms({
 
 export const servicesDrainCommand = defineCommand({
   usage: "services drain [options]",
+  writes: "cluster",
   about: `Takes service instances and their sidecars out of traffic, through any agent.
 
     $ {program} services drain -node=c1 -id=web-1 -reason="slow disk" -for=30m
@@ -61,6 +62,7 @@ with -all.`,
 
 export const servicesUndrainCommand = defineCommand({
   usage: "services undrain [options]",
+  writes: "cluster",
   about: `Ends the drain of service instances or of a node.
 
     $ {program} services undrain -node=c1 -id=web-1
@@ -81,6 +83,7 @@ the others. It is not an error if a registered instance is not drained.`,
 
 export const servicesWeightCommand = defineCommand({
   usage: "services weight [options]",
+  writes: "cluster",
   about: `Overrides the weight of service instances and their sidecars, through any agent.
 
     $ {program} services weight -node=c1 -id=web-1 -weight=5 -reason="larger host" -for=1h

@@ -37,6 +37,7 @@ function linesOf(row: Override): readonly (readonly string[])[] {
 
 export const servicesOverridesCommand = defineCommand({
   usage: "services overrides [options]",
+  writes: "nothing",
   about: `Lists the drains and weight overrides, with who set them, when and why.
 
     $ {program} services overrides

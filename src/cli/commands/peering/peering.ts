@@ -28,6 +28,8 @@ async function findUnreachable(host: CliHost, token: string): Promise<readonly s
 
 export const peeringGenerateTokenCommand = defineCommand({
   usage: "peering generate-token [options] -name <peer name>",
+  writes: "cluster",
+  ignoresArguments: true,
   about: `Generates a single-use peering token, with which another cluster establishes a peering with this one.
 
     $ {program} peering generate-token -name west
@@ -73,6 +75,8 @@ A new token for the same name replaces an unused one, and does not affect an act
 
 export const peeringEstablishCommand = defineCommand({
   usage: "peering establish [options] -name <peer name> -peering-token <token>",
+  writes: "cluster",
+  ignoresArguments: true,
   about: `Establishes a peering with the cluster that generated the token.
 
     $ {program} peering establish -name east -peering-token eyJDQSI6...
@@ -104,6 +108,8 @@ export const peeringEstablishCommand = defineCommand({
 
 export const peeringDeleteCommand = defineCommand({
   usage: "peering delete [options] -name <peer name>",
+  writes: "cluster",
+  ignoresArguments: true,
   about: `Deletes a peering on both sides.
 
     $ {program} peering delete -name west

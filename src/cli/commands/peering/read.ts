@@ -24,6 +24,7 @@ const toDetails = pickOf(wirePeerings.PeeringResponse, {
 
 export const peeringReadCommand = defineCommand({
   usage: "peering read [options] -name <peer name>",
+  writes: "nothing",
   about: `Shows a peering and the status of its stream.
 
     $ {program} peering read -name west`,
@@ -39,6 +40,7 @@ export const peeringReadCommand = defineCommand({
 
 export const peeringExportedServicesCommand = defineCommand({
   usage: "peering exported-services [options] -name <peer name>",
+  writes: "nothing",
   about: `Lists the services that have been sent to a peer, one per line.
 
     $ {program} peering exported-services -name west`,
@@ -109,6 +111,7 @@ function describe(record: JsonRecord): string {
 
 export const peeringListCommand = defineCommand({
   usage: "peering list [options]",
+  writes: "nothing",
   about: `Lists the peerings.
 
     $ {program} peering list`,

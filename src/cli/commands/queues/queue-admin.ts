@@ -19,6 +19,7 @@ function renderSettings({ MaxAttempts, MaxStalls, Backoff, MaxBackoff }: queues.
 
 export const queueStatusCommand = defineCommand({
   usage: "queue status [options] [PREFIX]",
+  writes: "nothing",
   about: `Lists the work queues at and below a KV prefix, with their items by state and their settings.
 
     $ {program} queue status
@@ -72,6 +73,7 @@ Oldest is the time for which the oldest ready or claimed item has waited. Requir
 
 export const queueConfigureCommand = defineCommand({
   usage: "queue configure [options] PREFIX",
+  writes: "cluster",
   about: `Sets the attempts, the stalls and the backoff of a work queue, for all its workers.
 
     $ {program} queue configure -max-attempts=5 -max-stalls=10 -backoff=10s images
@@ -136,6 +138,7 @@ An omitted setting keeps its value. A change applies when an attempt next fails.
 
 export const queueDeadCommand = defineCommand({
   usage: "queue dead [options] PREFIX",
+  writes: "nothing",
   about: `Lists the dead letters of a work queue: the items that have failed their last attempt, or stalled too often.
 
     $ {program} queue dead images
@@ -195,6 +198,7 @@ interface Resolution {
 function defineResolution({ name, summary, done, send }: Resolution): Command {
   return defineCommand({
     usage: `queue ${name} [options] KEY`,
+    writes: "cluster",
     about: `${summary}
 
     $ {program} queue ${name} images/00000000000000000042

@@ -17,6 +17,8 @@ const pushFlags = {
 
 export const queuePushCommand = defineCommand({
   usage: "queue push [options] PREFIX DATA",
+  writes: "cluster",
+  valuesAt: 1,
   about: `Appends an item to the work queue at a KV prefix, and prints its key.
 
     $ {program} queue push images a.png

@@ -21,6 +21,7 @@ type Shared = Pick<WorkerOptions, "prefix" | "concurrency" | "lock" | "jobMs">;
 
 export const queueRunCommand = defineCommand({
   usage: "queue run [options] PREFIX child...",
+  writes: "cluster",
   childAt: 1,
   about: `Waits for the oldest ready item of a work queue, and runs a child process with the item on its standard input.
 

@@ -8,6 +8,7 @@ import { readServiceFiles } from "./service-files.ts";
 
 export const servicesDeregisterCommand = defineCommand({
   usage: "services deregister [options] [FILE...]",
+  writes: "cluster",
   about: `Deregisters services from the local agent: those defined in configuration files, or the one with the given
 ID.
 

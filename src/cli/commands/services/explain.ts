@@ -9,6 +9,7 @@ import { describeSettings, withJsonSettings } from "../overrides/output.ts";
 
 export const servicesExplainCommand = defineCommand({
   usage: "services explain [options]",
+  writes: "nothing",
   about: `Shows who registered an instance, whether it returns after a deregistration, and who drained or reweighted it.
 
     $ {program} services explain -node=c1 -id=web-1

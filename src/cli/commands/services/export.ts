@@ -8,6 +8,8 @@ import { requiredFlag } from "../peering/flags.ts";
 
 export const servicesExportCommand = defineCommand({
   usage: "services export [options] -name <service name> -consumer-peers <other cluster name>",
+  writes: "cluster",
+  ignoresArguments: true,
   about: `Exports a service to peer clusters, in addition to its existing consumers.
 
     $ {program} services export -name=web -consumer-peers=west,north`,

@@ -93,6 +93,7 @@ function withFlags(
 
 export const servicesRegisterCommand = defineCommand({
   usage: "services register [options] [FILE...]",
+  writes: "cluster",
   about: `Registers services with the local agent: those that configuration files define, or one that the flags
 describe.
 

@@ -22,6 +22,7 @@ interface Listing<Row> {
 function listCommand<Row>({ direction, about, header, list, cellsOf }: Listing<Row>): Command {
   return defineCommand({
     usage: `services ${direction}-services [options]`,
+    writes: "nothing",
     about,
     flags: {
       ...clientFlags,

@@ -110,6 +110,7 @@ async function overrideWarning(client: HttpClient, updated: UpdatedService): Pro
 
 export const servicesUpdateCommand = defineCommand({
   usage: "services update [options]",
+  writes: "cluster",
   about: `Changes the tags, metadata or weights of a service on the local agent, or of one with a lease,
 and keeps the state of its checks.
 

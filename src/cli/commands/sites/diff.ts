@@ -38,6 +38,7 @@ const driftExit = 2;
 
 export const sitesDiffCommand = defineCommand({
   usage: "sites diff [options] [PREFIX]",
+  writes: "nothing",
   about: `Groups the sites by their content, and shows how each group differs from the largest.
 
     $ {program} sites diff -sites=sites.hcl app/

@@ -10,6 +10,7 @@ type Answer = SiteAnswer<ServicePresence>;
 
 export const sitesFindCommand = defineCommand({
   usage: "sites find [options] SERVICE",
+  writes: "nothing",
   about: `Lists the sites that run a service, worst first, and counts its instances by health.
 
     $ {program} sites find -sites=sites.hcl web

@@ -25,6 +25,7 @@ type Outcome = SiteOutcome<SiteStatus>;
 
 export const sitesStatusCommand = defineCommand({
   usage: "sites status [options]",
+  writes: "nothing",
   about: `Shows the health of all sites, worst first, and their unfinished and recent roll-outs.
 
     $ {program} sites status -sites=sites.hcl

@@ -14,6 +14,7 @@ const secondNs = 1_000_000_000n;
 
 export const sitesUiCommand = defineCommand({
   usage: "sites ui [options]",
+  writes: "nothing",
   about: `Serves one live page for all sites, worst first, with their roll-outs, until interrupted.
 
     $ {program} sites ui -sites=sites.hcl -drift=config/

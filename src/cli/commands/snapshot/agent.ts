@@ -15,6 +15,7 @@ import { runSnapshotAgent } from "../../snapshot-agent/run.ts";
 
 export const snapshotAgentCommand = defineCommand({
   usage: "snapshot agent [options]",
+  writes: "cluster",
   about: `Saves a snapshot at each interval to a directory, S3, Azure Blob Storage or Google Cloud Storage.
 
     $ {program} snapshot agent -local-path=/var/backups/proconsul

@@ -28,6 +28,7 @@ const recordJson = (Type: string, json: string, Namespace: string | undefined): 
 
 export const snapshotDecodeCommand = defineCommand({
   usage: "snapshot decode [options] FILE",
+  writes: "nothing",
   about: `Prints the records of a snapshot as JSON, one per line.
 
     $ {program} snapshot decode backup.snap

@@ -14,6 +14,7 @@ import { announced } from "../../output/progress.ts";
 
 export const snapshotDiffCommand = defineVerdictCommand({
   usage: "snapshot diff [options] OLD [NEW]",
+  writes: "nothing",
   about: `Lists what was added (+), removed (-) or changed (~) between two snapshots, by kind and key.
 
     $ {program} snapshot diff monday.snap tuesday.snap

@@ -8,6 +8,7 @@ import { formatFlag, isJsonWanted } from "../../output/format.ts";
 
 export const snapshotInspectCommand = defineCommand({
   usage: "snapshot inspect [options] FILE",
+  writes: "nothing",
   about: `Shows the record types in a snapshot file, and their sizes.
 
     $ {program} snapshot inspect backup.snap

@@ -70,6 +70,7 @@ function reportRaise(output: Record<"out" | "err", (line: string) => void>, rais
 
 export const snapshotRestoreCommand = defineCommand({
   usage: "snapshot restore [options] FILE",
+  writes: "cluster",
   about: `Replaces the servers' state with a snapshot.
 
     $ {program} snapshot restore backup.snap

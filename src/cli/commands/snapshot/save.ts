@@ -88,6 +88,7 @@ export async function saveSnapshot(
 
 export const snapshotSaveCommand = defineCommand({
   usage: "snapshot save [options] FILE",
+  writes: "files",
   about: `Saves a point-in-time snapshot of the servers' state: KV entries, catalog, prepared queries, sessions and
 ACLs.
 

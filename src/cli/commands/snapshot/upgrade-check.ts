@@ -32,6 +32,7 @@ function configLines(verdict: ConfigVerdict | undefined): readonly string[] {
 
 export const upgradeCheckCommand = defineVerdictCommand({
   usage: "operator upgrade check [options] [FILE]",
+  writes: "nothing",
   about: `Checks that this program can take over a cluster's data.
 
     $ {program} operator upgrade check

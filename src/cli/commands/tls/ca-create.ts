@@ -8,6 +8,8 @@ const daysIfAbsent = 1825;
 
 export const tlsCaCreateCommand = defineCommand({
   usage: "tls ca create [options]",
+  writes: "files",
+  ignoresArguments: true,
   about: `Creates a certificate authority (CA) for the agents of a cluster: a certificate and a private key.
 
     $ {program} tls ca create

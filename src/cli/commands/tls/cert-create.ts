@@ -41,6 +41,8 @@ const serverWarning = `==> WARNING: Server Certificates are as sensitive as the 
 
 export const tlsCertCreateCommand = defineCommand({
   usage: "tls cert create [options]",
+  writes: "files",
+  ignoresArguments: true,
   about: `Creates a certificate and its key for one of -server, -client and -cli.
 
     $ {program} tls cert create -server

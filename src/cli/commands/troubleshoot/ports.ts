@@ -19,6 +19,7 @@ function hostOf(address: string): string {
 
 export const troubleshootPortsCommand = defineCommand({
   usage: "troubleshoot ports [options]",
+  writes: "nothing",
   about: `Connects to the default ports of a server, or to those of -ports, and reports which are open.
 
     $ {program} troubleshoot ports -host=10.0.0.5

@@ -15,6 +15,7 @@ import { formatFlag, isJsonWanted, printJson } from "../../output/format.ts";
 
 export const troubleshootProxyCommand = defineCommand({
   usage: "troubleshoot proxy [options]",
+  writes: "nothing",
   about: `Reads the configuration, certificates and statistics of the local Envoy, and reports why requests do not
 reach an upstream.
 

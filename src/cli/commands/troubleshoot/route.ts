@@ -64,6 +64,7 @@ function render(routes: readonly Route[], inline: Inline): string {
 
 export const troubleshootRouteCommand = defineCommand({
   usage: "troubleshoot route [options] SERVICE",
+  writes: "nothing",
   about: `Shows where requests to a service are routed: the matches, the weights and the failover targets.
 
     $ {program} troubleshoot route web

@@ -8,6 +8,7 @@ import { formatFlag, isJsonWanted, printJson } from "../../output/format.ts";
 
 export const troubleshootUpstreamsCommand = defineCommand({
   usage: "troubleshoot upstreams [options]",
+  writes: "nothing",
   about: `Lists the upstreams of the local Envoy, for use with "{program} troubleshoot proxy".
 
     $ {program} troubleshoot upstreams`,

@@ -1,4 +1,4 @@
-/** Classifies every command for `sites each`. A test fails for a command that is missing here. */
+/** Classifies the commands for `sites each`. A test fails for one that is missing here, unless it changes the cluster. */
 
 export interface Allowance {
   /** A write needs a confirmation. A read may send only GET requests, and a query any. */
@@ -33,7 +33,7 @@ export const allowedCommands: ReadonlyMap<string, Allowance> = new Map([
   ...all("write", "mirror create, mirror delete, mirror pause, mirror resume, mirror update"),
 ]);
 
-/** The other commands, by the reason, which continues "it". */
+/** The other commands, by the reason, which continues "it". Without a row, the reason is that it changes the cluster. */
 export const refusedCommands: Readonly<Record<string, readonly string[]>> = {
   "prints secrets": names(
     "acl auth-method read, acl token list, acl token read, cluster invite, connect ca get-config, keyring",
@@ -54,17 +54,5 @@ export const refusedCommands: Readonly<Record<string, readonly string[]>> = {
   ),
   'writes keys; use "sites rollout" or a mirror': names(
     "kv add, kv delete, kv import, kv purge, kv put, kv renew, kv revert, kv sync",
-  ),
-  "changes the cluster": names(
-    `acl auth-method create, acl auth-method delete, acl auth-method update, acl binding-rule create,
-    acl binding-rule delete, acl binding-rule update, acl bootstrap, kv keep, acl policy create, acl policy delete,
-    acl policy update, acl record start, acl record stop, acl role create, acl role delete, acl role update,
-    acl set-agent-token, acl token clone, acl token create, acl token delete, acl token update, config delete,
-    config write, connect ca set-config, connect expose, event, cluster remove, force-leave, intention create, intention delete, join,
-    leave, logout, migrate tokens, namespace create, namespace delete, namespace update, namespace write,
-    operator autopilot set-config, operator feature set, operator raft remove-peer, operator raft transfer-leader,
-    operator resume-replication, operator rollback check, peering delete, peering establish, peering generate-token,
-    queue configure, queue discard, queue push, queue retry, reload, services deregister, services export,
-    services drain, services undrain, services weight, services register, services update, snapshot restore`,
   ),
 };

@@ -38,6 +38,8 @@ const unknownOutcomeExit = 3;
 
 const page = {
   usage: "sites each [options] -- COMMAND",
+  writes: "cluster",
+  valuesAt: 0,
   about: `Runs a command at all sites in parallel, and groups equal outputs, the largest group first.
 
     $ {program} sites each -- kv get flags/checkout
@@ -54,7 +56,7 @@ The commands are: ${[...allowedCommands.keys()].sort().join(", ")}.`,
     [unknownOutcomeExit]: "the outcome of a write is unknown at a site",
   },
   flags,
-};
+} as const;
 
 export function sitesEachCommand(findEntry: FindEntry): Command {
   return defineCommand({ ...page, run: (context) => runEach(context, findEntry) });

@@ -28,7 +28,7 @@ export async function parseInvocation(words: readonly string[], findEntry: FindE
   const entry = findEntry(line.name);
   const name = entry?.name ?? line.name;
   const allowance = allowedCommands.get(name);
-  if (allowance === undefined) throw refusal(name);
+  if (allowance === undefined) throw refusal(name, await entry?.load());
 
   const command = must(await entry?.load(), "an allowed command exists");
   const { uses } = readCommandFlags(name, command, line.argv);
@@ -49,8 +49,9 @@ export async function parseInvocation(words: readonly string[], findEntry: FindE
   return { name, kind: allowance.kind, command, argv: line.argv, uses };
 }
 
-function refusal(name: string): CommandFailure {
-  const [reason] = Object.entries(refusedCommands).find(([, names]) => names.includes(name)) ?? [];
+function refusal(name: string, command: Command | undefined): CommandFailure {
+  const [listed] = Object.entries(refusedCommands).find(([, names]) => names.includes(name)) ?? [];
+  const reason = listed ?? (command?.page?.writes === "cluster" ? "changes the cluster" : undefined);
   if (reason !== undefined) return new CommandFailure(`Cannot run "${name}" at each site: it ${reason}`);
   const children = [...allowedCommands.keys()].filter((one) => one.startsWith(`${name} `));
   const advice = children.length === 0 ? '"sites each -help" lists them' : `try ${children.join(", ")}`;

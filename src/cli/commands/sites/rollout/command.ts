@@ -12,6 +12,7 @@ import { execute, surveyPrefix, type Surveyed } from "./surveyed.ts";
 
 export const sitesRolloutCommand = defineCommand({
   usage: "sites rollout [options] DIR PREFIX",
+  writes: "cluster",
   about: `Runs "kv sync" at all sites, wave by wave, after showing a plan.
 
     $ {program} sites rollout -gate=web -soak=5m -grace=30s config/ shop/
