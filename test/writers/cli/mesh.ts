@@ -135,7 +135,6 @@ export const meshRows: readonly CommandRow[] = [
         "Listeners.0.Services.0.Namespace": "team",
         "Listeners.0.Services.1.Hosts.0": "new.example",
         "Listeners.0.Services.1.Namespace": null,
-        "Listeners.0.Services.1.MaxConnections": null,
       },
     },
   },
@@ -169,12 +168,6 @@ export const meshRows: readonly CommandRow[] = [
       "dc1 ingress-gateway team/NAME-edge": {
         "Listeners.0.Services.1.Hosts.0": "new.example",
         "Listeners.0.Services.1.Namespace": null,
-        "Listeners.0.Services.1.MaxConnections": null,
-      },
-      "dc1 service-intentions team/NAME": {
-        "Sources.2.Permissions.0.Action": null,
-        "Sources.2.Permissions.0.HTTP.PathPrefix": null,
-        "Sources.2.Action": "allow",
       },
     },
   },

@@ -7,7 +7,12 @@ import * as wireGateways from "../../../wire/structs/config/gateways.ts";
 import { readEntry, writeEntry } from "../../../client/mesh/config-entries.ts";
 import { StatusError } from "../../../client/http/errors.ts";
 import type { HttpClient } from "../../../client/http/http-client.ts";
-import { readIntention, replaceIntention, type Connection } from "../../../client/mesh/intentions.ts";
+import {
+  readIntention,
+  replaceIntention,
+  type Connection,
+  type ShownIntention,
+} from "../../../client/mesh/intentions.ts";
 import { pickOf } from "../../../client/json/derive.ts";
 import { toList, toRecord, type JsonRecord } from "../../../client/json/shape.ts";
 import { foldNamespace } from "../../../domain/namespaces.ts";
@@ -66,7 +71,9 @@ function withService(
     const { Name, Namespace } = toService(one);
     return Name !== service || foldNamespace(Namespace || namespace) !== namespace;
   });
-  const changed = { ...listener, Services: [...others, exposed] };
+  // Keeps the settings for which the command has no flag, such as TLS and header rules.
+  const { Hosts: _, Namespace: __, ...settings } = services.find((one) => !others.includes(one)) ?? {};
+  const changed = { ...listener, Services: [...others, { ...settings, ...exposed }] };
   return { listeners: listeners.with(at, changed), wasThere: others.length < services.length };
 }
 
@@ -89,7 +96,7 @@ allows the gateway to connect to it.
 
     $ {program} connect expose -ingress-gateway=ingress -service=web -port=8080
 
-An existing intention between the two becomes a plain allow. If it had HTTP or JWT rules, a warning shows them.
+An intention that denies the gateway becomes an allow. HTTP or JWT rules that apply to the gateway stay, with a warning.
 To change an existing gateway from a secondary datacenter, set -datacenter to the primary one.`,
   flags: {
     "ingress-gateway": stringFlag("Name of the gateway. Required."),
@@ -153,12 +160,23 @@ async function allowConnection(
   client: HttpClient,
   { pairLabel, ...names }: Connection & { readonly pairLabel: string },
 ): Promise<void> {
-  const old = await orFail(
-    readIntention(client, names),
-    (reason) => `Error looking up existing intention: ${reason}`,
-  );
+  const read = (source: string): Promise<ShownIntention | undefined> =>
+    orFail(
+      readIntention(client, { ...names, source }),
+      (reason) => `Error looking up existing intention: ${reason}`,
+    );
+  const old = await read(names.source);
   if (old?.action === "allow") {
     out(`Intention already exists for ${pairLabel}`);
+    return;
+  }
+
+  // An allow for the gateway would also override the rules of a wildcard source.
+  const deciding = old ?? (await read("*")) ?? (await read("*/*"));
+  if (deciding !== undefined && deciding.permissions.length > 0) {
+    out(`Intention already exists for ${pairLabel}`);
+    const source = JSON.stringify(deciding.source);
+    err(`Warning: the HTTP and JWT rules for the source ${source} stay, and limit the gateway's requests.`);
     return;
   }
 
@@ -167,10 +185,4 @@ async function allowConnection(
     (reason) => `Error upserting intention: ${reason}`,
   );
   out(`Successfully set up intention for ${pairLabel}`);
-
-  if (old !== undefined && old.permissions.length > 0) {
-    err(
-      `Warning: ${pairLabel} now allows all requests. Its HTTP and JWT rules were: ${JSON.stringify(old.permissions)}`,
-    );
-  }
 }
