@@ -2,6 +2,7 @@
 import * as codes from "./errors/codes.ts";
 
 export const defaultNamespace = "default";
+export const defaultNamespaceDescription = "Builtin Default Namespace";
 /** Selects all namespaces in a read. */
 export const anyNamespace = "*";
 

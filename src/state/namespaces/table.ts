@@ -1,7 +1,12 @@
 /** The table of namespaces. The default one has a row only once it has been updated. */
 import { errorText } from "../../domain/errors/code.ts";
 import * as codes from "../../domain/errors/codes.ts";
-import { defaultNamespace, namespaceText, foldNamespace } from "../../domain/namespaces.ts";
+import {
+  defaultNamespace,
+  defaultNamespaceDescription,
+  namespaceText,
+  foldNamespace,
+} from "../../domain/namespaces.ts";
 import { namespaceRecordType } from "../../wire/namespaces/envelope.ts";
 import { Namespace } from "../../wire/namespaces/structs.ts";
 import type { Scope } from "../store/scope.ts";
@@ -18,7 +23,7 @@ export const namespaces = new Table<Namespace, "deleted">({
 
 const builtIn = Namespace.make({
   Name: defaultNamespace,
-  Description: "Builtin Default Namespace",
+  Description: defaultNamespaceDescription,
   CreateIndex: 1,
   ModifyIndex: 1,
 });

@@ -15,6 +15,7 @@ import { boolFlag, stringFlag } from "../../../lib/go/flag-table.ts";
 import { quoteGo } from "../../../lib/go/quote.ts";
 import { connect, staleOption } from "../../client-flags.ts";
 import { CommandFailure, defineCommand, orFail } from "../../command.ts";
+import { readReplaced, refuseErasure } from "../../erasure.ts";
 import { authMethodFlags, givenConfig, kubernetesConfig } from "./auth-method-config.ts";
 import { connectionFlags, printFlags } from "./flags.ts";
 import { checkFormat, printRow, printRows, type RowFormat } from "./print.ts";
@@ -83,6 +84,20 @@ function ttlText(ttlNs: bigint): string {
   return ttlNs > 0n ? renderGoDuration(ttlNs) : "";
 }
 
+/** Returns the optional flags whose fields the method has set. */
+function flagsInUse(method: AclAuthMethod): readonly string[] {
+  const fields = {
+    "display-name": method.DisplayName,
+    description: method.Description,
+    "max-token-ttl": method.MaxTokenTTL,
+    "token-locality": method.TokenLocality === "local" ? "" : method.TokenLocality,
+    "token-name-format": method.TokenNameFormat,
+    "namespace-rule-selector": method.NamespaceRules.map((rule) => rule.Selector).join(""),
+    "namespace-rule-bind-namespace": method.NamespaceRules.map((rule) => rule.BindNamespace).join(""),
+  };
+  return Object.entries(fields).flatMap(([name, value]) => (value === "" ? [] : name));
+}
+
 export const authMethodCreateCommand = defineCommand({
   usage: "acl auth-method create -name NAME -type TYPE [options]",
   writes: "cluster",
@@ -94,7 +109,8 @@ export const authMethodCreateCommand = defineCommand({
         -kubernetes-host=https://10.0.0.5:6443 -kubernetes-ca-cert=@ca.crt \\
         -kubernetes-service-account-jwt="$JWT"
 
-Binding rules determine the permissions of its logins.`,
+Binding rules determine the permissions of its logins. If the method exists, the command fails unless its flags
+repeat or change all that is set.`,
   flags: {
     ...authMethodFlags,
     ...namespaceRuleFlags,
@@ -127,12 +143,19 @@ Binding rules determine the permissions of its logins.`,
           : config,
     };
 
-    const made = aclCreate(client, aclAuthMethods, method);
-    printRow(
-      context,
-      authMethodFormat,
-      await orFail(made, (reason) => `Failed to create new auth method: ${reason}`),
+    const explain = (reason: string): string => `Failed to create new auth method: ${reason}`;
+    const before = await readReplaced(aclFind(client, aclAuthMethods, { key: flags.name }), explain);
+    refuseErasure(
+      `auth method ${quoteGo(flags.name)}`,
+      before === undefined
+        ? []
+        : flagsInUse(before)
+            .filter((name) => !context.isGiven(name))
+            .map((name) => `-${name}`),
+      'Change it with "acl auth-method update", or replace it by adding -no-merge to that.',
     );
+
+    printRow(context, authMethodFormat, await orFail(aclCreate(client, aclAuthMethods, method), explain));
     return 0;
   },
 });

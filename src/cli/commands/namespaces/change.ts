@@ -9,6 +9,7 @@ import {
   emptyNamespace,
   noQuota,
 } from "../../../client/namespaces/namespaces.ts";
+import { defaultNamespaceDescription, foldNamespace } from "../../../domain/namespaces.ts";
 import {
   stringFlag,
   optionalStringFlag,
@@ -21,6 +22,7 @@ import {
 import { connect } from "../../client-flags.ts";
 import { defineCommand, orFail, takeArgument, CommandFailure } from "../../command.ts";
 import { fileSource, loadTextSource, parseSource } from "../../data-source.ts";
+import { readReplaced, refuseErasure } from "../../erasure.ts";
 import { isJsonWanted } from "../../output/format.ts";
 import {
   outputFlags,
@@ -61,6 +63,18 @@ function requiredName(flags: Fields): string {
   return flags.name;
 }
 
+function givenLimits(flags: Fields): readonly (readonly [string, number])[] {
+  return Object.entries({
+    Keys: flags["max-keys"],
+    Bytes: flags["max-bytes"],
+    Instances: flags["max-instances"],
+    Checks: flags["max-checks"],
+    Sessions: flags["max-sessions"],
+    Objects: flags["max-objects"],
+    RequestsPerSecond: flags["max-rate"],
+  }).flatMap(([name, limit]) => (limit === undefined ? [] : [[name, Number(limit)] as const]));
+}
+
 /** Keeps the fields for which no flag is given. */
 function applyFlags(row: NamespaceRow, flags: Fields): NamespaceRow {
   const links = (kind: "policy" | "role", stored: readonly Link[] | null = null): readonly Link[] | null => {
@@ -75,16 +89,7 @@ function applyFlags(row: NamespaceRow, flags: Fields): NamespaceRow {
     links("role", row.ACLs?.RoleDefaults),
   ];
 
-  const limits = Object.entries({
-    Keys: flags["max-keys"],
-    Bytes: flags["max-bytes"],
-    Instances: flags["max-instances"],
-    Checks: flags["max-checks"],
-    Sessions: flags["max-sessions"],
-    Objects: flags["max-objects"],
-    RequestsPerSecond: flags["max-rate"],
-  }).flatMap(([name, limit]) => (limit === undefined ? [] : [[name, Number(limit)] as const]));
-
+  const limits = givenLimits(flags);
   const keepsMeta = flags["merge-meta"] === true || Object.keys(flags.meta).length === 0;
   return {
     ...row,
@@ -93,6 +98,39 @@ function applyFlags(row: NamespaceRow, flags: Fields): NamespaceRow {
     ACLs: (PolicyDefaults ?? RoleDefaults) === null ? row.ACLs : { PolicyDefaults, RoleDefaults },
     Quota: limits.length === 0 ? null : { ...noQuota, ...row.Quota, ...Object.fromEntries(limits) },
   };
+}
+
+/** Names the parts of `stored` that a namespace made from these flags alone would lack. */
+function lostParts(stored: NamespaceRow, flags: Fields): readonly string[] {
+  // The write reports a deletion in progress.
+  if (stored.DeletedAt !== 0) return [];
+
+  const links = (kind: "policy" | "role", present: readonly Link[] | null = null): readonly string[] => {
+    const has = (field: "id" | "name", text: string): boolean =>
+      flags[`default-${kind}-${field}`].some((given) => given.toLowerCase() === text.toLowerCase());
+    return (present ?? [])
+      .filter(({ ID, Name }) => !has("id", ID) && !has("name", Name))
+      .map(({ Name }) => `default ${kind} ${JSON.stringify(Name)}`);
+  };
+
+  // A write without any limit keeps the stored quota.
+  const limits = new Map(givenLimits(flags));
+  const quotas = Object.entries(limits.size === 0 ? {} : (stored.Quota ?? {}));
+
+  return [
+    ...(stored.Description !== "" && flags.description === undefined ? ["description"] : []),
+    ...links("policy", stored.ACLs?.PolicyDefaults),
+    ...links("role", stored.ACLs?.RoleDefaults),
+    ...Object.keys(stored.Meta ?? {})
+      .filter((key) => !Object.hasOwn(flags.meta, key))
+      .map((key) => `metadata ${JSON.stringify(key)}`),
+    ...quotas.filter(([name, limit]) => limit !== 0 && !limits.has(name)).map(([name]) => `quota ${name}`),
+  ];
+}
+
+/** Recognizes the manual's command that resets the default namespace before a return to Consul. */
+function isReset({ Name, Description }: NamespaceRow): boolean {
+  return foldNamespace(Name) === "" && Description === defaultNamespaceDescription;
 }
 
 function write(client: HttpClient, row: NamespaceRow): Promise<NamespaceRow> {
@@ -111,22 +149,30 @@ export const namespaceCreateCommand = defineCommand({
   usage: "namespace create [options] -name NAME",
   writes: "cluster",
   ignoresArguments: true,
-  about: `Creates a namespace, or replaces the definition of an existing one.
+  about: `Creates a namespace.
 
-    $ {program} namespace create -name=shop -description="Team Shop" -max-keys=10000`,
+    $ {program} namespace create -name=shop -description="Team Shop" -max-keys=10000
+
+If it exists, the command fails unless its flags repeat or change all that is set.`,
   flags: fieldFlags,
   run: async (context) => {
     const { flags } = context;
     const row = applyFlags({ ...emptyNamespace, Name: requiredName(flags) }, flags);
     const client = await connect(context);
-    // The write reports any failure.
-    const before = await readNamespace(client, row.Name).catch(() => undefined);
+    const before = await readReplaced(
+      readNamespace(client, row.Name),
+      (reason) => `Error reading namespace ${row.Name}: ${reason}`,
+    );
+    refuseErasure(
+      `namespace ${row.Name}`,
+      before === undefined || isReset(row) ? [] : lostParts(before, flags),
+      'Change it with "namespace update", or replace it with "namespace write".',
+    );
+
     const stored = await write(client, row);
     printNamespace(context, stored, flags["show-meta"]);
     if (before === undefined && stored.CreateIndex === stored.ModifyIndex) return 0;
-    context.err(
-      `Warning: namespace ${stored.Name} existed. Its description, metadata and ACL defaults were replaced.`,
-    );
+    context.err(`Warning: namespace ${stored.Name} existed, and its definition was replaced.`);
     for (const line of diffValues(definitionOf(before ?? stored), definitionOf(stored))) {
       context.err(context.inline(line));
     }
