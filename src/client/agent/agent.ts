@@ -1,6 +1,7 @@
 /** Agent endpoints: identity, local services and checks. */
 import * as wireResponses from "../../wire/api/responses.ts";
 import * as wireAgentCheck from "../../wire/definitions/agent-check.ts";
+import * as wireAgentService from "../../wire/definitions/agent-service.ts";
 import { call, send } from "../http/api.ts";
 import type { HttpClient } from "../http/http-client.ts";
 import { linesOf } from "../http/lines.ts";
@@ -10,6 +11,8 @@ import { apiRoute } from "../http/route.ts";
 import { pickOf } from "../json/derive.ts";
 
 const toIdentity = pickOf(wireResponses.AgentSelf, { Config: { NodeName: true, Datacenter: true } });
+
+const toLocated = pickOf(wireAgentService.AgentService, { Datacenter: true });
 
 export type AgentCheck = Read<typeof toCheck>;
 const toCheck = pickOf(wireAgentCheck.ApiHealthCheck, {
@@ -30,6 +33,12 @@ export async function agentIdentity(
 ): Promise<{ readonly nodeName: string; readonly datacenter: string }> {
   const config = toIdentity(await agentSelf(client)).Config;
   return { nodeName: config.NodeName, datacenter: config.Datacenter };
+}
+
+/** The agent's datacenter, as its services state it; `undefined` if the token can read none. */
+export async function agentServicesDatacenter(client: HttpClient): Promise<string | undefined> {
+  const [service] = Object.values(await call(client, "GET /v1/agent/services", { to: mapOf(toLocated) }));
+  return service?.Datacenter || undefined;
 }
 
 export async function agentChecks(client: HttpClient): Promise<readonly AgentCheck[]> {

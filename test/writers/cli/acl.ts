@@ -172,6 +172,16 @@ export const aclRows: readonly CommandRow[] = [
     error: "the agent is in dc1",
     changes: {},
   },
+  // This token cannot read the agent's datacenter.
+  {
+    run: "acl token create -datacenter=dc2 -token=ID -service-identity=NAME -local",
+    seed: async (world) => {
+      await globally(world, "PUT /v1/acl/policy", { Name: "NAME", Rules: 'acl = "write"' });
+      return (await globally(world, "PUT /v1/acl/token", { Policies: [{ Name: "NAME" }] })).SecretID;
+    },
+    error: "the agent is in another datacenter",
+    changes: {},
+  },
   {
     run: `acl token clone ${there} -accessor-id=ID -description=new`,
     seed: token,

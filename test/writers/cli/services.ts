@@ -1,3 +1,4 @@
+import type { Seed } from "../rows.ts";
 import { agentService, catalogService, globally, leasedService, overriddenService } from "../seeds.ts";
 import { there, type CommandRow } from "./command.ts";
 
@@ -10,6 +11,13 @@ const deregistered = {
   "dc1 check team/host-1/service:NAME": "deleted",
   "dc1 agent-service team/NAME": "deleted",
   "dc1 agent-check team/service:NAME": "deleted",
+};
+
+/** Returns a token without `agent:read`. */
+const serviceToken: Seed = async (world) => {
+  await agentService(world);
+  return (await globally(world, "PUT /v1/acl/token", { ServiceIdentities: [{ ServiceName: "NAME" }] }))
+    .SecretID;
 };
 
 export const serviceRows: readonly CommandRow[] = [
@@ -93,17 +101,12 @@ export const serviceRows: readonly CommandRow[] = [
     changes: {},
   },
   { run: `services deregister ${there} -id=NAME`, seed: agentService, error, changes: {} },
-  // This token cannot read the agent's datacenter.
   {
     run: "services deregister -datacenter=dc1 -token=ID -id=NAME",
-    seed: async (world) => {
-      await agentService(world);
-      return (await globally(world, "PUT /v1/acl/token", { ServiceIdentities: [{ ServiceName: "NAME" }] }))
-        .SecretID;
-    },
-    warning: "-datacenter is ignored",
+    seed: serviceToken,
     changes: deregistered,
   },
+  { run: "services deregister -datacenter=dc2 -token=ID -id=NAME", seed: serviceToken, error, changes: {} },
   {
     run: "maint -namespace=team -enable -service=NAME -reason=repair",
     seed: agentService,
