@@ -183,6 +183,7 @@ export class SimHost {
       debugConfig: () => debugConfig(config, { nodeId: this.id }),
       logs: this.#openLogs(process.clock),
       secretFiles: () => Promise.resolve([]),
+      pendingKeys: () => [],
       leave: () => Promise.resolve(this.leave()),
       reload: () => this.reload(),
       joined: () => undefined,

@@ -1,5 +1,7 @@
 import { expect, test } from "bun:test";
-import { exposureOf, type HostExposure, scriptCheckWarnings } from "./exposure.ts";
+import type { Config } from "./config.ts";
+import { exposureInEffect, exposureOf, type HostExposure, scriptCheckWarnings } from "./exposure.ts";
+import { restartKeys } from "./reload.ts";
 import { testLoad } from "./testing/kit.ts";
 
 function open(file: object, host: Partial<HostExposure> = {}, flags = "-server"): readonly string[] {
@@ -78,4 +80,52 @@ test.each([
 test("a default policy of deny without ACLs needs no warning", () => {
   const file = { acl: { default_policy: "deny" } };
   expect(testLoad("-config-file f.json", { "f.json": file }).warnings).toEqual([]);
+});
+
+function afterReload(first: object, second: object): ReturnType<typeof exposureInEffect> {
+  const load = (file: object): Config => testLoad("-server -config-file f.json", { "f.json": file }).config;
+  const [started, latest] = [load(first), load(second)];
+  const host = { isRoot: false, isDataOpen: false, openFiles: [] };
+  return exposureInEffect({ started, latest, pendingKeys: restartKeys(started, latest) }, host);
+}
+
+const remote = { client_addr: "0.0.0.0" };
+
+test.each([
+  ["rights", {}, { acl: sealed.acl }],
+  ["audit log", {}, { audit: sealed.audit }],
+  ["gossip", {}, { encrypt: key }],
+  ["HTTP in the clear", remote, {}],
+  ["scripts", { enable_script_checks: true }, {}],
+  ["keys that climb", { http_config: { reject_kv_path_traversal: false } }, {}],
+])("a reload neither closes nor opens %s", (name, weak, strong) => {
+  const points = afterReload(weak, strong);
+  expect(points).toContainEqual(
+    expect.objectContaining({ name, isOpen: true, remedy: expect.stringContaining("restart") }),
+  );
+  expect(points.at(-1)).toMatchObject({ name: "pending", isOpen: false });
+  expect(afterReload(strong, weak)).toContainEqual(expect.objectContaining({ name, isOpen: false }));
+});
+
+test.each([
+  ["calls between agents", {}, { tls: sealed.tls }],
+  ["busy callers", remote, { ...remote, limits: { http_max_rate_per_client: 100 } }],
+  ["DNS", remote, { ...remote, limits: { dns_max_rate_per_client: 100 } }],
+  ["profiles", { enable_debug: true }, {}],
+  [
+    "external checks",
+    { external_checks: { enabled: true } },
+    { external_checks: { enabled: true, allowed_networks: ["10.0.0.0/8"] } },
+  ],
+])("a reload closes and opens %s", (name, weak, strong) => {
+  const points = afterReload(weak, strong);
+  expect(points).toContainEqual(expect.objectContaining({ name, isOpen: false }));
+  expect(points.map((point) => point.name)).not.toContain("pending");
+  expect(afterReload(strong, weak)).toContainEqual(expect.objectContaining({ name, isOpen: true }));
+});
+
+test("the pending settings are named without their values", () => {
+  expect(afterReload({}, { encrypt: key, acl: { default_policy: "deny" } }).at(-1)?.fact).toEndWith(
+    "restart: acl.default_policy, encrypt",
+  );
 });

@@ -56,6 +56,37 @@ export function exposureOf(config: Config, host: HostExposure): readonly Exposur
   }));
 }
 
+/** The configurations of a running agent. */
+export interface Reloaded {
+  readonly started: Config;
+  readonly latest: Config;
+  /** Keys whose latest value takes effect only at a restart. */
+  readonly pendingKeys: readonly string[];
+}
+
+/** Like `exposureOf`, but judges the settings in effect after a reload, and names those that await a restart. */
+export function exposureInEffect(
+  { started, latest, pendingKeys }: Reloaded,
+  host: HostExposure,
+): readonly ExposurePoint[] {
+  // Of the settings that the checklist reads, a reload applies only these.
+  const { tls, limits, debug, externalChecks } = latest;
+  const later = exposureOf(latest, host);
+  const points = exposureOf({ ...started, tls, limits, debug, externalChecks }, host).map((point) => {
+    const isFixed = point.isOpen && later.some(({ name, isOpen }) => name === point.name && !isOpen);
+    return isFixed
+      ? { ...point, remedy: "restart the agent, since a reload cannot apply the new setting" }
+      : point;
+  });
+  if (pendingKeys.length === 0) return points;
+
+  const fact = `changed, but not in effect until a restart: ${pendingKeys.join(", ")}`;
+  return [
+    ...points,
+    { name: "pending", title: "pending settings", isOpen: false, fact, remedy: "restart the agent" },
+  ];
+}
+
 function aclItems({ acl, audit }: Config): readonly ChecklistItem[] {
   return [
     {

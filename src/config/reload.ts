@@ -21,27 +21,31 @@ function comparable(value: unknown): string {
   );
 }
 
-/** Returns the changed keys that need a restart, in table order. */
-function restartKeys(current: Config, next: Config): readonly string[] {
+/**
+ * Returns the changed keys that need a restart, in table order. `overridden` lists the keys for which a restart would
+ * keep the stored value.
+ */
+export function restartKeys(
+  current: Config,
+  next: Config,
+  overridden: readonly string[] = [],
+): readonly string[] {
   const paths = new Set(allKeys.filter((key) => key.reload === "restart").map((key) => treePath(key.path)));
   return [...paths].filter((path) => {
     const [before, after] = [current, next].map((config) => settingAt(config.settings.tree, path));
-    return comparable(before) !== comparable(after);
+    return !overridden.includes(path) && comparable(before) !== comparable(after);
   });
 }
 
-/**
- * Returns a warning for each key that differs in `next` and needs a restart. Values are omitted, since some are secret.
- * `overridden` lists the keys for which a restart would keep the stored value.
- */
+/** Returns a warning for each of `restartKeys`. Values are omitted, since some are secret. */
 export function restartWarnings(
   current: Config,
   next: Config,
   overridden: readonly string[] = [],
 ): readonly string[] {
-  return restartKeys(current, next)
-    .filter((path) => !overridden.includes(path))
-    .map((path) => `The value of '${path}' changed, but takes effect only when the agent is restarted`);
+  return restartKeys(current, next, overridden).map(
+    (path) => `The value of '${path}' changed, but takes effect only when the agent is restarted`,
+  );
 }
 
 /** Reports whether a shared gRPC port refuses plaintext, which would bypass required client certificates. */

@@ -15,7 +15,7 @@ import { ignoredKeyWarnings } from "../config/keys/ignored-keys.ts";
 import { autoConfigSettings } from "../config/auto-config-settings.ts";
 import { loadAgentConfig, type LoadedConfig } from "../config/load.ts";
 import { ConfigError } from "../config/problems.ts";
-import { restartWarnings } from "../config/reload.ts";
+import { restartKeys, restartWarnings } from "../config/reload.ts";
 import { leavesAtRestart } from "../config/restart/leave.ts";
 import { settingAt, type SettingTree } from "../config/settings.ts";
 import { ProconsulError, messageOf } from "../lib/errors.ts";
@@ -270,6 +270,7 @@ class Session implements Disposable {
       debugConfig: () =>
         (this.#debugConfig ??= reloadedDebugConfig(config, this.#reloaded ?? config, { nodeId })),
       logs: this.#logs.hub,
+      pendingKeys: (latest) => restartKeys(config, latest, this.#stored?.overriddenKeys(latest)),
       secretFiles: (current) => secretFilesOf({ args: this.#args, config: current }),
       ...(configured === undefined ? {} : { configured }),
       leave: () => this.#leave(),

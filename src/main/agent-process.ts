@@ -5,7 +5,7 @@ import { AgentAccess } from "../agent/access/agent-access.ts";
 import type { AgentTokens } from "../agent/access/tokens.ts";
 import { noFiles } from "../agent/files.ts";
 import type { Config } from "../config/config.ts";
-import { exposureOf } from "../config/exposure.ts";
+import { exposureInEffect } from "../config/exposure.ts";
 import type { AgentWatches } from "../agent/watches/agent-watches.ts";
 import { allRoutes } from "../http/all-routes.ts";
 import { createApp, type App, type AppOptions } from "../http/app.ts";
@@ -65,6 +65,8 @@ export interface AgentProcessDeps {
   readonly logs: LogHub;
   /** Lists the files that may contain secrets. */
   secretFiles(config: Config): Promise<readonly string[]>;
+  /** Lists the keys whose values in `latest` take effect only at a restart. */
+  pendingKeys(latest: Config): readonly string[];
   /** The `auto_config` response, already merged into `config`. */
   readonly configured?: Enrolment;
   /** Handles a leave requested over HTTP. Resolves once the agent has left the cluster, and then stops it. */
@@ -397,8 +399,8 @@ function openApp(assembly: Assembly, profiles: ProcessProfiles): App {
       ...createExternalCheckRoutes(agent, () => current.config.externalChecks.kvPath),
       ...createQuorumRoutes(agent, withOwnFindings(agent, core)),
       ...createSecurityRoutes(agentGuard(agent), async () => [
-        ...exposureOf(
-          current.config,
+        ...exposureInEffect(
+          { started: config, latest: current.config, pendingKeys: deps.pendingKeys(current.config) },
           await hostExposure(config.dataDir, await deps.secretFiles(current.config)),
         ),
         ...(await checkAcls(agent, core, config.primaryDatacenter)),

@@ -34,12 +34,12 @@ async function keptValues(
 export const securityCommand = defineCommand({
   usage: "operator security [options]",
   writes: "nothing",
-  about: `Audits the agent's security settings, and shows how to fix each finding.
+  about: `Audits the security settings in effect at the agent, and shows how to fix each finding.
 
     $ {program} operator security
     $ {program} operator security -strict
 
-With operator:read, it also lists the prefixes that keep earlier values.`,
+It names the settings that await a restart. With operator:read, it also lists the prefixes that keep earlier values.`,
   exitCodes: { 0: "success", 1: "error", 2: "with -strict, there is a warning" },
   flags: {
     ...clientFlags,
