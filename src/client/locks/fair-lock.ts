@@ -4,10 +4,11 @@ import { readText, type ReadOptions } from "../http/http-client.ts";
 import { apiRoute } from "../http/route.ts";
 import { durationParameter } from "../http/duration-parameter.ts";
 import { hasCoordination, requireCoordination } from "./support.ts";
-import { keyLockFlags, KeyProtocol } from "./key-lock.ts";
+import { KeyProtocol } from "./key-lock.ts";
 import { readLocks } from "./lock-list.ts";
 import { SessionLock } from "./session-lock.ts";
 import {
+  keyLockFlags,
   wrapLockError,
   type Attempt,
   type AttemptOptions,

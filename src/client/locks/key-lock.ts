@@ -9,18 +9,14 @@ import { SessionLock } from "./session-lock.ts";
 import {
   wrapLockError,
   type SharedLock,
-  LockError,
+  flagsConflict,
+  keyLockFlags,
   type Attempt,
   type AttemptOptions,
   type LockOptions,
   type HoldCheck,
   type LockProtocol,
 } from "./shared-lock.ts";
-
-/** Flags of a key that is a lock. */
-export const keyLockFlags = 0x2ddc_cbc0_58a5_0c18n;
-
-const conflict = "Existing key does not match lock use";
 
 /** Explains a loss by the key's current session; `undefined` if there is no key. */
 function lossReason(holder: string | undefined): string {
@@ -66,7 +62,7 @@ export class KeyProtocol implements LockProtocol {
     const { client } = this.#options;
     const { found } = await wrapLockError("failed to read lock", kvRead(client, this.#key));
     if (found === undefined) return "removed";
-    if (found.Flags !== keyLockFlags) throw new LockError(conflict);
+    if (found.Flags !== keyLockFlags) throw flagsConflict(found, "lock");
     if (found.Session !== "") return "in-use";
     const deletion = { kind: "cas", key: this.#key, modifyIndex: BigInt(found.ModifyIndex) } as const;
     return (await wrapLockError("failed to remove lock", kvDelete(client, deletion))) ? "removed" : "in-use";
@@ -76,7 +72,7 @@ export class KeyProtocol implements LockProtocol {
   protected async inspect(session: string, reading: AttemptOptions): Promise<Attempt | undefined> {
     const { client } = this.#options;
     const { found, index } = await wrapLockError("failed to read lock", kvRead(client, this.#key, reading));
-    if (found !== undefined && found.Flags !== keyLockFlags) throw new LockError(conflict);
+    if (found !== undefined && found.Flags !== keyLockFlags) throw flagsConflict(found, "lock");
     if (found === undefined || found.Session === "") return undefined;
     // A later holder always has a higher write index, even if the key was deleted in between.
     return found.Session === session ? { kind: "held", token: found.ModifyIndex } : { kind: "taken", index };

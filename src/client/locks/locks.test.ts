@@ -6,10 +6,10 @@ import { monotonicMs, type BaseClock } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { FakeAgent } from "../testing/fake-agent.ts";
 import { kvPut } from "../kv/kv.ts";
-import { keyLock, keyLockFlags } from "./key-lock.ts";
+import { keyLock } from "./key-lock.ts";
 import { semaphoreSlot } from "./semaphore.ts";
 import { RenewedSession } from "../sessions/session.ts";
-import type { LockOptions, SharedLock } from "./shared-lock.ts";
+import { keyLockFlags, type LockOptions, type SharedLock } from "./shared-lock.ts";
 import { semaphoreFlags } from "../../domain/well-known-names.ts";
 
 const never = new AbortController().signal;
@@ -155,6 +155,18 @@ describe("a lock", () => {
     expect(lost.aborted).toBe(true);
   });
 
+  test("names the flags that another program's key lacks", async () => {
+    const world = new World();
+    await kvPut(world.agent.client(), {
+      key: "p/.lock",
+      value: new Uint8Array(0),
+      flags: 0n,
+      condition: always,
+    });
+    expect(await problem(world.lock().acquire(never))).toContain("0, and a lock needs 3304740253564472344");
+    expect(await problem(world.semaphore().acquire(never))).toContain("needs 16210313421097356768");
+  });
+
   test("rejects a key with other flags", async () => {
     const world = new World();
     await held(world.semaphore());
@@ -197,6 +209,19 @@ describe("a semaphore", () => {
     expect(await c.destroy()).toBe("removed");
     expect(world.agent.entries.size).toBe(0);
   });
+
+  test.each(["p/", "p//", "./p", "p/.", "q/../p"])(
+    "shares the slots of p under the prefix %s",
+    async (prefix) => {
+      const world = new World();
+      const [a, b] = [semaphoreSlot({ prefix, limit: 1 }, world.options()), world.semaphore(1)];
+      expect(await stateOf(a.acquire(never))).toBeInstanceOf(AbortSignal);
+      const waiting = b.acquire(never);
+      expect(await stateOf(waiting)).toBe("pending");
+      await a.release();
+      expect(await waiting).toBeInstanceOf(AbortSignal);
+    },
+  );
 
   test("does not count a holder whose session has ended", async () => {
     const world = new World();

@@ -16,6 +16,7 @@ import { defaultLockDelay } from "./lock-sessions.ts";
 import { SessionLock } from "./session-lock.ts";
 import { numberField, toRecord } from "../json/shape.ts";
 import {
+  flagsConflict,
   wrapLockError,
   joinKey,
   LockError,
@@ -63,6 +64,7 @@ export class SemaphoreProtocol implements LockProtocol {
   readonly behavior = "delete";
   /** A waiter that is Consul's client ignores it. */
   readonly hasLockDelay = false;
+  /** Cleaned as its keys are, and with a final slash unless it is the root. */
   readonly #prefix: string;
   readonly #limit: number;
   readonly #options: LockOptions;
@@ -74,7 +76,7 @@ export class SemaphoreProtocol implements LockProtocol {
   constructor(spec: { readonly prefix: string; readonly limit: number }, options: LockOptions) {
     if (spec.prefix === "") throw new LockError("missing prefix");
     if (spec.limit <= 0) throw new LockError("semaphore limit must be positive");
-    this.#prefix = spec.prefix;
+    this.#prefix = joinKey(spec.prefix, lockKeyName).slice(0, -lockKeyName.length);
     this.#limit = spec.limit;
     this.#options = options;
   }
@@ -137,13 +139,13 @@ export class SemaphoreProtocol implements LockProtocol {
   }
 
   #key(): string {
-    return joinKey(this.#prefix, lockKeyName);
+    return this.#prefix + lockKeyName;
   }
 
   /** Acquires the contender key of `owner` for `session`. */
   #acquireKey(owner: string, session: string, signal: AbortSignal): Promise<boolean> {
     const entry = {
-      key: joinKey(this.#prefix, owner),
+      key: this.#prefix + owner,
       value: new Uint8Array(0),
       flags: semaphoreFlags,
       condition: { kind: "acquire", session },
@@ -166,11 +168,7 @@ export class SemaphoreProtocol implements LockProtocol {
     for (const id of state.lost) {
       if (sessionIdPattern.test(id)) {
         if (!(await this.#acquireKey(id, session, signal))) continue;
-        const deletion = kvDelete(
-          this.#options.client,
-          { kind: "key", key: joinKey(this.#prefix, id) },
-          { signal },
-        );
+        const deletion = kvDelete(this.#options.client, { kind: "key", key: this.#prefix + id }, { signal });
         await wrapLockError("failed to remove contender entry", deletion);
       }
       holders.delete(id);
@@ -211,7 +209,7 @@ export class SemaphoreProtocol implements LockProtocol {
   #state(pairs: readonly KvPair[]): Listing {
     const found = pairs.find(({ Key }) => Key === this.#key());
     if (found !== undefined && found.Flags !== semaphoreFlags) {
-      throw new LockError("Existing key does not match semaphore use");
+      throw flagsConflict(found, "semaphore");
     }
     const state = decode(found, this.#limit);
     const alive = new Set(pairs.map(({ Session }) => Session));

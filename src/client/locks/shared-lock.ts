@@ -3,6 +3,7 @@
  *
  * The keys match Consul's Go client, so its locks and ours exclude each other.
  */
+import { semaphoreFlags } from "../../domain/well-known-names.ts";
 import type { BaseClock } from "../../lib/clock.ts";
 import { ProconsulError } from "../../lib/errors.ts";
 import type { HttpClient, ReadOptions } from "../http/http-client.ts";
@@ -63,6 +64,25 @@ export interface OutagePolicy {
 /** A lock operation failed. Messages match Consul's. */
 export class LockError extends ProconsulError {
   readonly code = "lock";
+}
+
+/** Flags of a key that is a lock. */
+export const keyLockFlags = 0x2ddc_cbc0_58a5_0c18n;
+
+/** Returns the error for a key whose flags are not those of `use`. */
+export function flagsConflict(
+  { Key, Flags }: { readonly Key: string; readonly Flags: bigint },
+  use: "lock" | "semaphore",
+): LockError {
+  const conflict = `Existing key does not match ${use} use`;
+  // A key of the other kind must keep its flags.
+  if (Flags === keyLockFlags || Flags === semaphoreFlags) return new LockError(conflict);
+
+  const wanted = use === "lock" ? keyLockFlags : semaphoreFlags;
+  return new LockError(
+    `${conflict}: ${JSON.stringify(Key)} has the flags ${Flags}, and a ${use} needs ${wanted}. ` +
+      `If it is another program's ${use}, make that program write these flags, and delete the key once it is free`,
+  );
 }
 
 /** Name of the coordination key under a prefix. */
