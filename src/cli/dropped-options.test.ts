@@ -20,8 +20,6 @@ test.each([
   ["kv put -- -cas -flags=1", "/v1/kv/-cas"],
   ["kv delete -recurse false", "/v1/kv/false"],
   ["kv delete -- -recurse", "/v1/kv/-recurse"],
-  ["kv add count -1", "count"],
-  ["queue push jobs -token=a", "jobs"],
   ["event -name=deploy -- -node=a", "/v1/event/fire/deploy"],
   ["join -wan a b", "/v1/agent/join/b"],
   ["exec grep -verbose -node=a", "/v1/session/create"],
@@ -36,6 +34,8 @@ test.each([
 });
 
 test.each([
+  "kv add count -1",
+  "queue push jobs -token=a",
   "queue run jobs ./work -verbose",
   "connect envoy -sidecar-for=web -- -address",
   "sites each members -token=a",

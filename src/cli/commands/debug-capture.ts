@@ -75,24 +75,26 @@ interface CaptureRun {
   readonly interrupt: AbortSignal;
 }
 
-/** Runs the captures on their schedules, and prints their failures. None stops another capture. */
+/** Runs the captures on their schedules, and prints their failures. None stops another capture. Reports whether any got data. */
 export async function runCaptures(
   { host, out, err }: Pick<CommandContext, "host" | "out" | "err">,
   { captures, directory, intervalMs, totalMs, interrupt }: CaptureRun,
-): Promise<void> {
+): Promise<boolean> {
   const { clock } = host;
+  let hasData = false;
   const save = async (schedule: Schedule, signal: AbortSignal, folder = ""): Promise<readonly string[]> => {
     const due = captures.filter(([, when]) => when === schedule);
     const saving = due.map(async ([, , file, open]) => {
       const body = await open(signal);
       if (body === undefined) return;
+      hasData = true;
       await directory.write(folder + file, schedule === "interval" ? body : untilAborted(body, signal));
     });
     return (await Promise.all(saving.map((one) => one.then(() => [], failureMessage)))).flat();
   };
 
   for (const message of await save("once", interrupt)) err(`Static capture failed: ${message}`);
-  if (captures.every(([, when]) => when === "once")) return;
+  if (captures.every(([, when]) => when === "once")) return hasData;
 
   using progress = new Progress(host);
   progress.begin("Capturing", "time", totalMs);
@@ -124,6 +126,7 @@ export async function runCaptures(
   for (const message of [...ofIntervals, ...stopped, ...ofStreams, ...ofProfiles]) {
     progress.beside(() => err(`==> Error encountered during collection: ${message}`));
   }
+  return hasData;
 }
 
 /** Returns a time for a file name. It has no colons, since tar would see a host name. */

@@ -212,6 +212,19 @@ describe("debug", () => {
     });
   });
 
+  test.each(["host", "pprof", "logs"])("fails if the only target %s fails", async (target) => {
+    const world = debugAgent({}, false);
+    const { exit, stderr } = await runFake(
+      ["debug", `-capture=${target}`, "-duration=10s", "-interval=10s"],
+      {
+        ...world,
+        respond: (request) =>
+          request.target === "/v1/agent/self" ? (world.respond?.(request) ?? {}) : { status: 403 },
+      },
+    );
+    expect([exit, stderr]).toEqual([1, expect.stringMatching(/Nothing was captured\n$/u)]);
+  });
+
   test("reports a failed target and keeps the rest", async () => {
     const world = debugAgent({}, false);
     const { exit, stderr, files } = await runFake(

@@ -53,6 +53,7 @@ An interrupt stops early and keeps the data captured so far.
 
 Secrets are redacted from the configuration, but review the archive before you share it. With ACLs
 enabled, the token requires agent:read and operator:read. Without ACLs, profiles require enable_debug.`,
+  exitCodes: { 0: "at least one target was captured", 1: "error, or nothing was captured" },
   flags,
   flagErrorLine: (message) => `==> Error parsing flags: ${message}`,
   run: async (context) => {
@@ -121,7 +122,13 @@ async function capture(context: Context, client: HttpClient, self: ReturnType<ty
   const totalMs = Number(duration + graceNs) / 1e6;
   const captures = captureTable({ client, clock }, views, totalMs).filter(([target]) => wanted.has(target));
   const intervalMs = Number(interval) / 1e6;
-  await runCaptures(context, { captures, directory, intervalMs, totalMs, interrupt: stopping.signal });
+  const hasData = await runCaptures(context, {
+    captures,
+    directory,
+    intervalMs,
+    totalMs,
+    interrupt: stopping.signal,
+  });
 
   const index = new Map<string, GoJson>([
     ["Version", 1],
@@ -140,6 +147,7 @@ async function capture(context: Context, client: HttpClient, self: ReturnType<ty
     await orFail(archiving, (reason) => `==> Archive creation failed: ${reason}`);
   }
   out(`    Saved debug archive: ${result}`);
+  if (!hasData) throw new CommandFailure("==> Nothing was captured");
 }
 
 function checkDurations({ duration, interval }: Context["flags"]): void {

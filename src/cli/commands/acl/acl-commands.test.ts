@@ -362,7 +362,6 @@ test("set-agent-token strips a file's trailing newline", async () => {
 
 test.each([
   [token.SecretID, ""],
-  [token.AccessorID, "Warning: this is the AccessorID of a token. The agent needs the SecretID.\n"],
   ["typo", "Warning: the servers know no token with this SecretID.\n"],
 ])("set-agent-token checks the secret %s", async (secret, stderr) => {
   const respond = ({ target, headers }: SentRequest): FakeReply =>
@@ -373,6 +372,33 @@ test.each([
     exit: 0,
     stdout: 'ACL token "agent" set successfully\n',
     stderr,
+  });
+});
+
+describe("set-agent-token with a secret that the servers do not know", () => {
+  const setTo = (type: string, read: FakeReply): Promise<FakeOutcome> =>
+    runFake(["acl", "set-agent-token", type, token.AccessorID], {
+      respond: ({ method, target }) => {
+        if (method === "PUT") return {};
+        return target === "/v1/acl/token/self" ? { status: 403, body: "ACL not found" } : read;
+      },
+    });
+  const found = { body: JSON.stringify(token) };
+
+  test.each(["agent", "default", "replication"])("refuses an AccessorID for %s", async (type) => {
+    const outcome = await setTo(type, found);
+    expect([outcome.exit, written(outcome)]).toEqual([1, []]);
+    expect(outcome.stderr).toContain("this is the AccessorID of a token");
+  });
+
+  test.each<[string, FakeReply]>([
+    ["recovery", found],
+    ["agent", { status: 403, body: "ACL not found" }],
+    ["agent", { status: 403, body: "Permission denied" }],
+    ["replication", { status: 500, body: "No cluster leader" }],
+  ])("sets it for %s if the read gets %j", async (type, read) => {
+    const outcome = await setTo(type, read);
+    expect([outcome.exit, written(outcome)]).toEqual([0, [{ Token: token.AccessorID }]]);
   });
 });
 

@@ -6,7 +6,8 @@ import {
   setAgentToken,
   type AgentTokenUse,
 } from "../../../client/acl/tokens.ts";
-import type { HttpClient } from "../../../client/http/http-client.ts";
+import type { HttpClient, ReadOptions } from "../../../client/http/http-client.ts";
+import { RequestTimeout } from "../../../client/http/request-timeout.ts";
 import * as codes from "../../../domain/errors/codes.ts";
 import { hasCode } from "../../../domain/errors/match.ts";
 import { quoteGo } from "../../../lib/go/quote.ts";
@@ -15,22 +16,27 @@ import { CommandFailure, defineCommand, orFail } from "../../command.ts";
 import { loadToken, sourceName } from "../../data-source.ts";
 import { agentSecurity } from "../../../client/agent/security.ts";
 
+const uuidPattern = /^[\da-f-]{36}$/iu;
+/** A token can be set without servers, so the check before the write does not wait long for them. */
+const accessorCheckMs = 2_000;
+const accessorProblem = "this is the AccessorID of a token. The agent needs the SecretID.";
+
 function isUse(word: string): word is AgentTokenUse {
   return Object.hasOwn(agentTokenUses, word);
 }
 
 /** Reports whether the servers refuse the client's own token. False if they do not respond. */
-function isUnknown(client: HttpClient): Promise<boolean> {
-  return readOwnToken(client).then(
+function isUnknown(client: HttpClient, options: ReadOptions = {}): Promise<boolean> {
+  return readOwnToken(client, options).then(
     () => false,
     (error: unknown) => hasCode(error, codes.aclNotFound),
   );
 }
 
 /** Reports whether `text` is an AccessorID rather than a SecretID. False if the caller cannot read the token. */
-async function isAccessor(client: HttpClient, text: string): Promise<boolean> {
-  if (!/^[\da-f-]{36}$/iu.test(text)) return false;
-  const found = await aclRead(client, aclTokens, { key: text }).catch(() => undefined);
+async function isAccessor(client: HttpClient, text: string, options: ReadOptions = {}): Promise<boolean> {
+  if (!uuidPattern.test(text)) return false;
+  const found = await aclRead(client, aclTokens, { ...options, key: text }).catch(() => undefined);
   return found !== undefined && found.SecretID !== text;
 }
 
@@ -76,22 +82,30 @@ TYPE selects what the agent uses the token for:
 
     const settings = await clientSettings(context);
     const client = clientOf(context, settings);
+    const { tokenFile: _, ...others } = settings;
+    const bearer = clientOf(context, { ...others, token });
+    if (type !== "recovery" && uuidPattern.test(token)) {
+      using timeout = new RequestTimeout(context.host.clock, undefined, accessorCheckMs);
+      const { signal } = timeout;
+      // In this order, a valid secret never appears in a URL.
+      if ((await isUnknown(bearer, { signal })) && (await isAccessor(client, token, { signal }))) {
+        throw new CommandFailure(`Error! The token was not set: ${accessorProblem}`);
+      }
+    }
+
     const set = setAgentToken(client, type, token);
     await orFail(set, (reason) => `Failed to set ACL token ${quoteGo(type)}: ${reason}`);
     context.out(`ACL token ${quoteGo(type)} set successfully`);
 
     if (token === "" || type === "recovery") return 0;
-    const { tokenFile: _, ...others } = settings;
-    if (!(await isUnknown(clientOf(context, { ...others, token })))) {
+    if (!(await isUnknown(bearer))) {
       const points = type === "agent" ? await agentSecurity(client).catch(() => []) : [];
       const point = points.find(({ Name, Open }) => Name === "agent token" && Open);
       if (point !== undefined) context.err(context.inline(`Warning: ${point.Fact}. Run ${point.Remedy}.`));
       return 0;
     }
 
-    if (await isAccessor(client, token)) {
-      context.err("Warning: this is the AccessorID of a token. The agent needs the SecretID.");
-    }
+    if (await isAccessor(client, token)) context.err(`Warning: ${accessorProblem}`);
     // A secondary datacenter knows its replication token only after the first round.
     else if (type !== "replication") context.err("Warning: the servers know no token with this SecretID.");
     return 0;
