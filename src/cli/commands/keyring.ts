@@ -37,7 +37,7 @@ The exit code is 0 if all nodes responded without an error, otherwise 1.`,
     ),
     "local-only": boolFlag("Query this datacenter only. Only with -list."),
   },
-};
+} as const;
 
 type Context = CommandContext<(typeof page)["flags"]>;
 type Change = "install" | "use" | "remove";

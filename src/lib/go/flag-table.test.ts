@@ -41,6 +41,7 @@ describe("parsing flags", () => {
         wait: undefined,
       },
       rest: ["a", "-all"],
+      isTerminated: false,
     });
   });
 
