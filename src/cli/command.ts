@@ -126,6 +126,21 @@ function refuseDropped(
   return [error, ...(syntax.ignoresArguments === true ? [advice] : []), hint].join("\n");
 }
 
+function reportFlagError(
+  error: FlagError,
+  definition: Omit<CommandDefinition<FlagTable>, "run">,
+  host: CliHost,
+): void {
+  const err = (line: string): void => host.stderr.write(`${line}\n`);
+  err(withoutUrlSecrets(error.message));
+  if (error instanceof UnknownFlagError && error.meant !== undefined) return;
+
+  const hasAdvice = error instanceof UnknownFlagError || error.advice !== undefined;
+  if (hasAdvice || host.stderr.isTerminal === true) err(flagAdvice(error, definition.flags));
+  else host.stderr.write(renderFlagUsage(definition.flags));
+  if (definition.flagErrorLine !== undefined) err(definition.flagErrorLine(error.message));
+}
+
 export function defineCommand<Table extends FlagTable>(definition: CommandDefinition<Table>): Command {
   const help = (programName: string): string => renderHelp(definition, programName);
   return {
@@ -140,12 +155,7 @@ export function defineCommand<Table extends FlagTable>(definition: CommandDefini
         read = readCommandLine(definition, argv);
       } catch (error) {
         if (!(error instanceof FlagError)) throw error;
-        err(withoutUrlSecrets(error.message));
-        if (error instanceof UnknownFlagError && error.meant !== undefined) return 1;
-        const hasAdvice = error instanceof UnknownFlagError || error.advice !== undefined;
-        if (hasAdvice || host.stderr.isTerminal === true) err(flagAdvice(error, definition.flags));
-        else host.stderr.write(renderFlagUsage(definition.flags));
-        if (definition.flagErrorLine !== undefined) err(definition.flagErrorLine(error.message));
+        reportFlagError(error, definition, host);
         return 1;
       }
 

@@ -18,7 +18,8 @@ test.each<[string, string, Record<string, FakeReply>, "writes" | "warns" | "fail
   ["the second read fails", "dc2", peers(json(["a"]), failed("No cluster leader")), "warns"],
   ["the servers are down", "dc2", peers(failed("No known Consul servers"), json(["b"])), "warns"],
   ["no peers are known yet", "dc2", peers(json([]), json(["b"])), "warns"],
-])("without agent:read, if %s, -datacenter=%s", async (_, datacenter, replies, result) => {
+])("without agent:read, if %s, -datacenter=%s", async (...row) => {
+  const [, datacenter, replies, result] = row;
   const argv = ["services", "deregister", `-datacenter=${datacenter}`, "-id=web"];
   const { exit, sent, stderr } = await runFake(argv, {
     respond: ({ method, target }) =>

@@ -75,7 +75,7 @@ interface CaptureRun {
   readonly interrupt: AbortSignal;
 }
 
-/** Runs the captures on their schedules, and prints their failures. None stops another capture. Reports whether any got data. */
+/** Runs the captures on their schedules, and prints their failures, which stop no other. True if any got data. */
 export async function runCaptures(
   { host, out, err }: Pick<CommandContext, "host" | "out" | "err">,
   { captures, directory, intervalMs, totalMs, interrupt }: CaptureRun,

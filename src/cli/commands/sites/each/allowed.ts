@@ -1,4 +1,4 @@
-/** Classifies the commands for `sites each`. A test fails for one that is missing here, unless it changes the cluster. */
+/** Classifies the commands for `sites each`. A test fails for a missing one, unless it changes the cluster. */
 
 export interface Allowance {
   /** A write needs a confirmation. A read may send only GET requests, and a query any. */
@@ -33,7 +33,7 @@ export const allowedCommands: ReadonlyMap<string, Allowance> = new Map([
   ...all("write", "mirror create, mirror delete, mirror pause, mirror resume, mirror update"),
 ]);
 
-/** The other commands, by the reason, which continues "it". Without a row, the reason is that it changes the cluster. */
+/** The other commands, by the reason, which continues "it". An unlisted one changes the cluster. */
 export const refusedCommands: Readonly<Record<string, readonly string[]>> = {
   "prints secrets": names(
     "acl auth-method read, acl token list, acl token read, cluster invite, connect ca get-config, keyring",
