@@ -53,6 +53,13 @@ export const loginRows: readonly CommandRow[] = [
     run: `acl auth-method create ${there} -name=NAME -type=jwt -config=@DIR/config`,
     seed: method,
     files: { config },
+    error: "would lose its -display-name, -description, -max-token-ttl, -token-name-format.",
+    changes: {},
+  },
+  {
+    run: `acl auth-method create ${there} -name=NAME -type=jwt -config=@DIR/config -display-name= -description= -max-token-ttl=0 -token-name-format=`,
+    seed: method,
+    files: { config },
     changes: replaced,
   },
   {
