@@ -2,7 +2,7 @@
 import { excludingLookups } from "../../lib/async/lookups.ts";
 import type { BaseClock } from "../../lib/clock.ts";
 import { ProconsulError } from "../../lib/errors.ts";
-import { escapeInline } from "../../lib/text/characters.ts";
+import { cutText, escapeInline } from "../../lib/text/characters.ts";
 import { withoutUrlSecrets } from "../../lib/text/secret-text.ts";
 import { StatusError, TransportError } from "../http/errors.ts";
 import { SiteTimeout } from "./site-timeout.ts";
@@ -126,7 +126,7 @@ function outcomeOf<Value>(
 export function reasonOf({ withoutToken }: Site, error: ProconsulError): string {
   const cause = causeText(error);
   const text = escapeInline(withoutUrlSecrets(withoutToken?.(cause) ?? cause).replaceAll(/\s+/gu, " "));
-  return text.length > reasonLengthMax ? `${text.slice(0, reasonLengthMax)}…` : text;
+  return text.length > reasonLengthMax ? `${cutText(text, reasonLengthMax)}…` : text;
 }
 
 function causeText(error: ProconsulError): string {

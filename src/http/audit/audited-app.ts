@@ -17,6 +17,7 @@ import { forbidRepeat } from "../retained-responses.ts";
 import { decodePath, HttpError, type HttpRequest, type HttpResponse, type RequestAudit } from "../types.ts";
 import { callObjects } from "./call-objects.ts";
 import { reachedKeys } from "./reached-keys.ts";
+import { cutText } from "../../lib/text/characters.ts";
 
 /** A token ID in a path may be a secret by mistake. Keep only enough characters to identify it. */
 const tokenPath = /^(\/v1\/acl\/[a-z]+\/[^/]{8})[^/]+/u;
@@ -134,14 +135,16 @@ class AuditedHttpRequest implements AuditedRequest {
     return requestToken(this.#request);
   }
   get namespace(): string | undefined {
-    return this.#request.namespace ?? requestNamespace(this.#request)?.slice(0, namespaceLengthMax);
+    if (this.#request.namespace !== undefined) return this.#request.namespace;
+    const requested = requestNamespace(this.#request);
+    return requested && cutText(requested, namespaceLengthMax);
   }
 
   /** Returns the message of a failure without secrets. It may quote the path as sent or decoded. */
   errorOf({ status, body }: HttpResponse): string | undefined {
     if (status < 400 || typeof body !== "string") return undefined;
     const request = this.#request;
-    const text = withoutSecrets(body.slice(0, errorLengthMax), request);
+    const text = withoutSecrets(cutText(body, errorLengthMax), request);
     if (this.#path === request.path) return text;
     return withoutSecrets(text, { path: this.#path, search: "", header: () => undefined });
   }

@@ -22,6 +22,24 @@ export function escapeControls(text: string): string {
   return text.replace(controlsBesidesLayout, escape);
 }
 
+/** Keeps at most `lengthMax` code units, and never half of a surrogate pair. */
+export function cutText(text: string, lengthMax: number): string {
+  if (text.length <= lengthMax) return text;
+  const endsInPair = (text.codePointAt(lengthMax - 1) ?? 0) > 0xffff;
+  return text.slice(0, endsInPair ? lengthMax - 1 : lengthMax);
+}
+
+/**
+ * Renders JSON for one line of a log. A lone surrogate, at which `jq` stops, becomes U+FFFD. Controls and line
+ * separators are escaped.
+ */
+export function stringifyLine(value: object, replacer?: (key: string, value: unknown) => unknown): string {
+  const json = JSON.stringify(value, replacer);
+  if (!/[\u007f-\uffff]|\\ud/.test(json)) return json;
+  // The only escapes that begin with `\ud` are lone surrogates, unless the backslash is itself escaped.
+  return escapeInline(json.replace(/(\\\\)|\\ud[0-9a-f]{3}/gu, (_, kept?: string) => kept ?? "\ufffd"));
+}
+
 function escape(char: string): string {
   const code = char.charCodeAt(0);
   const hex = code.toString(16);

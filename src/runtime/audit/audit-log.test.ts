@@ -119,7 +119,8 @@ test("a line is the JSON of its fields, with a namespace that the body names lat
   trail.end("400", text);
   await log.close();
   const all = events(path);
-  expect(all.map((one) => `${JSON.stringify(one)}\n`).join("")).toBe(readFileSync(path, "utf8"));
+  const lines = all.map((one) => `${JSON.stringify(one)}\n`).join("");
+  expect(lines.replaceAll("\u2028", String.raw`\u2028`)).toBe(readFileSync(path, "utf8"));
   expect(all.map(({ payload }) => payload.request["namespace"])).toEqual([undefined, text]);
   expect(all[1]?.payload).toMatchObject({
     auth: { accessor_id: "accessor-1" },
@@ -324,4 +325,31 @@ test("a sink that a body selects gets one line of each stage, also while the tok
   }
   await log.close();
   expect(events(path).map(({ payload }) => payload.stage)).toEqual(["OperationStart", "OperationComplete"]);
+});
+
+test("no string of a line has half a character", async () => {
+  const path = join(folder, "halves/audit.json");
+  const long = `${"x".repeat(255)}😀`;
+  const log = open({ path }, { identify: () => ({ accessor: "a", tokenDescription: long }) });
+  const objects = [...Array.from({ length: 128 }, () => key(long)), key("icons/😀"), key("icons/😁")];
+  log.begin(request).end("400", "\ud83d", { isFiltered: false, objects });
+  const faces = `x${"😀".repeat(600)}`;
+  const read = {
+    method: "GET",
+    path: "/v1/kv/a",
+    search: `ns=${faces}`,
+    remoteAddress: "",
+    header: () => undefined,
+  };
+  await auditedApp(() => ({ status: 400, headers: {}, body: faces }), log)(read as unknown as HttpRequest);
+  await log.close();
+
+  const [, first, , second] = events(path).map(({ payload }) => payload);
+  expect(first).toMatchObject({ auth: { description: long.slice(0, 255) }, response: { error: "\ufffd" } });
+  expect(first?.request).toHaveProperty("more_objects", { count: 2, prefix: "icons/" });
+  expect(second).toMatchObject({
+    request: { namespace: faces.slice(0, 63) },
+    response: { error: faces.slice(0, 999) },
+  });
+  expect(readFileSync(path, "utf8")).not.toContain(String.raw`\ud`);
 });

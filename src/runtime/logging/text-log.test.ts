@@ -41,6 +41,19 @@ test.each([
   expect(JSON.parse(renderJsonLine(record))).toHaveProperty(["@timestamp"], json);
 });
 
+test("a JSON line has no half character and no line separator", () => {
+  const record = {
+    wallMs: 0,
+    utcOffsetMinutes: 0,
+    level: "warn",
+    component: "agent",
+    message: "a\u2028",
+  } as const;
+  const line = renderJsonLine({ ...record, fields: { name: "\ud83d" } });
+  expect(line).toContain('"@message":"a\\u2028"');
+  expect(line).toContain('"name":"\ufffd"');
+});
+
 test("both formats hide the password of a URL", () => {
   const fields = { error: "cannot reach https://user:hunter2@a.test/" };
   const record = {

@@ -9,6 +9,7 @@ import { jsonLogTime, logTimeNow, textLogTime, type LogTime } from "../../lib/lo
 import type { Log, LogFields, LogLevel } from "../../lib/log.ts";
 import { withoutUrlSecrets } from "../../lib/text/secret-text.ts";
 import { unexpectedErrorLogger } from "../../lib/errors/unexpected.ts";
+import { stringifyLine } from "../../lib/text/characters.ts";
 
 const rank: Readonly<Record<LogLevel, number>> = { trace: 0, debug: 1, info: 2, warn: 3, error: 4 };
 const label: Readonly<Record<LogLevel, string>> = {
@@ -119,7 +120,7 @@ function shownValue(value: string): string {
 
 /** Renders a JSON line, without a newline. */
 export function renderJsonLine({ level, component, message, fields, ...time }: LogRecord): string {
-  return JSON.stringify(
+  return stringifyLine(
     {
       "@level": level,
       "@message": message,

@@ -8,6 +8,7 @@ import type { CallOneServer } from "../quorum/survey.ts";
 import { gatherLoad } from "./gather.ts";
 import { labelOfToken } from "../../state/acl/author.ts";
 import { probing } from "../../acl/authorizer.ts";
+import { cutText } from "../../lib/text/characters.ts";
 
 const descriptionLengthMax = 256;
 
@@ -19,7 +20,7 @@ export function loadEndpoint(call: CallOneServer): AnyEndpoint {
         const token = accessor === "" ? undefined : findToken(scope, accessor);
         const reader = probing(authorizer);
         if (token === undefined || !reader.in(foldNamespace(token.Namespace)).may("acl:read")) return "";
-        return (token.Description || labelOfToken(token)).slice(0, descriptionLengthMax);
+        return cutText(token.Description || labelOfToken(token), descriptionLengthMax);
       };
 
       const by = request.By ?? [];

@@ -14,7 +14,7 @@ import { millisecondNs } from "../../lib/duration.ts";
 import { DecodeError, messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";
 import type { MetricLabel } from "../../lib/metrics.ts";
-import { escapeInline } from "../../lib/text/characters.ts";
+import { cutText, escapeInline } from "../../lib/text/characters.ts";
 import { hidden } from "../../lib/text/secret-text.ts";
 import { sourceHeartbeatMsMax, type MirrorSource, type SourceEvent } from "../../ports/mirror-source.ts";
 import { chosenExclusions, mirrors, sourceKeyOf } from "../../state/mirrors/mirrors.ts";
@@ -367,7 +367,7 @@ export class MirrorRun {
   #textOf(error: unknown): string {
     const { Token } = this.mirror;
     const message = Token === "" ? messageOf(error) : messageOf(error).replaceAll(Token, hidden);
-    return escapeInline(message.slice(0, errorLengthMax));
+    return escapeInline(cutText(message, errorLengthMax));
   }
 
   /** Logs only the first failure in a row. */

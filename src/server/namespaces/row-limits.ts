@@ -13,6 +13,7 @@ import { RpcError } from "../../wire/rpc/method.ts";
 import type { HealthCheck, RegisterRequest } from "../../wire/structs/catalog.ts";
 import { detachString } from "../../lib/text/detach-string.ts";
 import { virtualIpTag } from "../../domain/virtual-ip-tag.ts";
+import { cutText } from "../../lib/text/characters.ts";
 
 const outputLengthMax = 8 * 1024;
 const registeredChecksMax = 256;
@@ -66,7 +67,7 @@ export function limitCheck(scope: Scope, check: HealthCheck): HealthCheck {
   if (check.Output.length <= outputLengthMax) return check;
   return {
     ...check,
-    Output: detachString(check.Output.slice(0, outputLengthMax).replace(/\p{Surrogate}$/u, "")),
+    Output: detachString(cutText(check.Output, outputLengthMax)),
   };
 }
 

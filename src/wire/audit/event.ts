@@ -8,6 +8,7 @@
 import type { AuditedRequest, AuditedToken } from "../../ports/audit.ts";
 import { exactTime } from "../schema/time.ts";
 import { boundedText, type ObjectFields } from "./objects.ts";
+import { stringifyLine } from "../../lib/text/characters.ts";
 
 export interface AuditOutcome {
   readonly response: {
@@ -30,7 +31,7 @@ interface AuditEventFields {
 /** Renders the `auth` object of an event. */
 export function renderAuth(token: AuditedToken): string {
   const { accessor, tokenName, tokenDescription, tokenCreatedAtNs = null } = token;
-  return JSON.stringify({
+  return stringifyLine({
     accessor_id: accessor,
     name: boundedText(tokenName),
     description: boundedText(tokenDescription),
@@ -68,14 +69,14 @@ export class AuditEvents {
         user_agent: userAgent,
         host,
       };
-      this.#common = `"auth":${this.#auth},"request":${JSON.stringify(request).slice(0, -1)}`;
+      this.#common = `"auth":${this.#auth},"request":${stringifyLine(request).slice(0, -1)}`;
       this.#namespace = namespace;
     }
     const stage =
       outcome === undefined
         ? '"stage":"OperationStart"'
-        : `"response":${JSON.stringify(outcome.response)},"stage":"OperationComplete"`;
-    const rest = outcome?.objects === undefined ? "}" : `,${JSON.stringify(outcome.objects).slice(1)}`;
+        : `"response":${stringifyLine(outcome.response)},"stage":"OperationComplete"`;
+    const rest = outcome?.objects === undefined ? "}" : `,${stringifyLine(outcome.objects).slice(1)}`;
     const head = `{"created_at":"${at}","event_type":"audit","payload":{"id":"${id}","version":"1","type":"${type}"`;
     return `${head},"timestamp":"${at}",${this.#common}${rest},${stage}}}\n`;
   }

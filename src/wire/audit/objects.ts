@@ -1,12 +1,13 @@
 /** Bounds the objects that one line of the audit log names. */
 import type { AuditedObject } from "../../ports/audit.ts";
+import { cutText } from "../../lib/text/characters.ts";
 
 const objectsMax = 128;
 const textLengthMax = 256;
 
 /** Cuts a text that a caller has chosen. An empty one is omitted. */
 export function boundedText(text: string | undefined): string | undefined {
-  return text === "" ? undefined : text?.slice(0, textLengthMax);
+  return text === undefined || text === "" ? undefined : cutText(text, textLengthMax);
 }
 
 /** The fields of a completion event's `request`. */
@@ -48,5 +49,5 @@ function commonPrefix(prefix: string, name: string): string {
   if (name.startsWith(prefix)) return prefix;
   let length = 0;
   while (prefix[length] === name[length]) length += 1;
-  return prefix.slice(0, length);
+  return cutText(prefix, length);
 }

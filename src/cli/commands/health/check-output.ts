@@ -1,4 +1,5 @@
 /** Renders the output of health checks. It comes from the checked programs, which must not control the terminal. */
+import { cutText } from "../../../lib/text/characters.ts";
 
 const summaryLengthMax = 120;
 
@@ -9,7 +10,7 @@ export function printable(text: string): string {
 /** Returns the first line, shortened to fit a table. */
 export function outputSummary(output: string): string {
   const line = printable(output.trimStart().split("\n", 1)[0] ?? "");
-  return line.length > summaryLengthMax ? `${line.slice(0, summaryLengthMax)}...` : line;
+  return line.length > summaryLengthMax ? `${cutText(line, summaryLengthMax)}...` : line;
 }
 
 export function outputLines(output: string): readonly string[] {

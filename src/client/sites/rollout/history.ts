@@ -6,6 +6,7 @@ import { flag, listOf, number, objectOf, text, type Read } from "../../json/read
 import type { KvOperation } from "../../kv/batch.ts";
 import { kvGet } from "../../kv/kv.ts";
 import { runOf, type RolloutRecord, type SiteTarget } from "./record.ts";
+import { cutText } from "../../../lib/text/characters.ts";
 
 export const historyName = ".history";
 /** A site forgets earlier ones. */
@@ -81,7 +82,7 @@ export function historyAppend(
 export function pastOf(record: RolloutRecord, ending: Ending): PastRollout {
   const { ID, Stage, By, Directory, StartedAt, Sites, Gates, EarlierDigest } = record;
   const Outcome = Stage === "reverted" ? "reverted" : Stage === "done" ? "completed" : ending.Outcome;
-  const Reason = (record.Reason || ending.Reason).slice(0, reasonLengthMax);
+  const Reason = cutText(record.Reason || ending.Reason, reasonLengthMax);
   const about = {
     By,
     Directory,

@@ -11,6 +11,7 @@ import { sendTxn } from "../../txn/txn.ts";
 import { historyName, parseHistory, type FinalOutcome, type PastRollout } from "./history.ts";
 import { parseRecord, recordName, RolloutError, runOf, stages, type RolloutRecord } from "./record.ts";
 import { stateOfRecord } from "./survey.ts";
+import { cutText } from "../../../lib/text/characters.ts";
 
 /** A roll-out, as one site knows it. The fields of its end are "" while it is unfinished. */
 export interface SiteRollout extends Omit<PastRollout, "Outcome"> {
@@ -118,7 +119,7 @@ function prefixOf(key: string): string {
 function withShortTexts(rollout: SiteRollout): SiteRollout {
   const shortened = Object.entries(rollout).flatMap(([name, value]) =>
     typeof value === "string" && value.length > textLengthMax
-      ? [[name, `${value.slice(0, textLengthMax)}…`] as const]
+      ? [[name, `${cutText(value, textLengthMax)}…`] as const]
       : [],
   );
   return { ...rollout, ...Object.fromEntries(shortened), Prefix: rollout.Prefix };

@@ -51,6 +51,7 @@ import {
   appliedIndexOf,
   withRulesOf,
 } from "./record.ts";
+import { cutText } from "../../../lib/text/characters.ts";
 
 const revertAttemptsMax = 3;
 
@@ -277,7 +278,7 @@ export async function revertSite(
     const { operations, kept } = wasChanged
       ? await planRevert(target, stored, earlier)
       : { operations: [], kept: [] };
-    const reverted = { ...record, Stage: "reverted", Reason: reason.slice(0, 300) } as const;
+    const reverted = { ...record, Stage: "reverted", Reason: cutText(reason, 300) } as const;
 
     try {
       await commit(target, [...operations, recordWrite(target.prefix, { record: reverted, index })]);
