@@ -262,7 +262,7 @@ class Session implements Disposable {
     }
 
     this.#process = await startAgentProcess({
-      host: systemHost(config),
+      host: systemHost(config, this.#host),
       config,
       tokens: await this.#openTokens(nodeId),
       nodeId,

@@ -5,7 +5,7 @@ import type { Metrics } from "../lib/metrics.ts";
 import type { AuditLogDeps, OpenAuditLog } from "../runtime/audit/audit-log.ts";
 import { systemClock } from "../runtime/clock.ts";
 
-export interface AuditDeps extends Pick<AuditLogDeps, "identify"> {
+export interface AuditDeps extends Pick<AuditLogDeps, "identify" | "writerOf"> {
   readonly log: Log;
   readonly metrics: Metrics;
 }

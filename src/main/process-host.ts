@@ -1,5 +1,6 @@
 /** The machine under an agent's process. The simulator has an implementation of its own. */
 import type { PrivateFile } from "../agent/files.ts";
+import type { CliHost } from "../cli/host.ts";
 import type { Config } from "../config/config.ts";
 import type { Clock } from "../lib/clock.ts";
 import type { Log } from "../lib/log.ts";
@@ -14,6 +15,7 @@ import { listenHttp } from "../runtime/http/listener.ts";
 import { agentNet } from "../runtime/net/system-net.ts";
 import { systemRng, systemUuid } from "../runtime/random.ts";
 import type { AgentCore } from "./agent-core.ts";
+import type { AuditDeps } from "./audit.ts";
 import type { ClientCoreDeps } from "./client/client-core.ts";
 import { withQuarantine } from "./joining/quarantine.ts";
 import { reportProcess } from "./process-metrics.ts";
@@ -28,6 +30,7 @@ export interface ProcessHost {
   readonly checkIo: typeof systemCheckIo;
   readonly listenHttp: typeof listenHttp;
   readonly reportProcess: typeof reportProcess;
+  readonly writerOf?: AuditDeps["writerOf"];
   /** Returns `undefined` if the agent persists nothing, as does `openPrivateFile`. */
   openFiles(log: Log): JournaledAgentFiles | undefined;
   openPrivateFile(name: Parameters<typeof openPrivateFile>[1]): PrivateFile | undefined;
@@ -35,7 +38,10 @@ export interface ProcessHost {
   startClientCore(deps: ClientCoreDeps): Promise<AgentCore>;
 }
 
-export function systemHost({ dataDir }: Config): ProcessHost {
+export function systemHost(
+  { dataDir }: Config,
+  { stdout, stderr }: Pick<CliHost, "stdout" | "stderr">,
+): ProcessHost {
   return {
     clock: systemClock,
     net: agentNet,
@@ -45,6 +51,10 @@ export function systemHost({ dataDir }: Config): ProcessHost {
     checkIo: systemCheckIo,
     listenHttp,
     reportProcess,
+    writerOf: (descriptor) => {
+      const sink = [undefined, stdout, stderr][descriptor];
+      return sink?.deliver?.bind(sink);
+    },
     openFiles: (log) =>
       dataDir === undefined ? undefined : openAgentFiles({ dataDir, clock: systemClock, log }),
     openPrivateFile: (name) => (dataDir === undefined ? undefined : openPrivateFile(dataDir, name)),

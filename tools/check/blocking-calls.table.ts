@@ -4,6 +4,7 @@
 export const blockingHelpers: readonly string[] = [
   "fileConfigReader",
   "hasPeersFile",
+  "inspectSpecialFile",
   "isSpecialFile",
   "knownVotersOf",
   "liveOwnerPid",
@@ -94,7 +95,7 @@ export const blockingExceptions: readonly BlockingException[] = [
       "runtime/data/config-reader.ts": ["the module", "stat", "bytes"],
       "runtime/data/own-file.ts": ["readOwnFileNow"],
       "runtime/data/scratch-folder.ts": ["openTempDirectory", "Symbol.dispose"],
-      "runtime/data/special-file.ts": ["isSpecialFile", "isDescriptorFolder"],
+      "runtime/data/special-file.ts": ["isSpecialFile", "inspectSpecialFile", "realFolder"],
       "runtime/data/sync.ts": ["syncPathNow"],
       "runtime/host/read-text.ts": ["readTextOrEmpty", "readOptionalText"],
       "runtime/tls/options.ts": ["readTlsFiles"],

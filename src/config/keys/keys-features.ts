@@ -150,7 +150,7 @@ export const featureKeys = [
   ["audit.sink.<name>.format", "string", unset, "restart", "",
     "Format of the sink: `json`."],
   ["audit.sink.<name>.path", "string", unset, "restart", "",
-    "Path of the log file. Its directory is created if missing. With rotation, each name contains the file's creation time: `audit-1769847302114000000.json`."],
+    "Path of the log file. Its directory is created if missing. With rotation, each name contains the file's creation time: `audit-1769847302114000000.json`. A restart continues the newest file. A device or pipe, such as `/dev/stdout`, is never rotated."],
   ["audit.sink.<name>.delivery_guarantee", "string", unset, "restart", "",
     "`best-effort` (the default) serves requests that cannot be logged. `enforced` rejects them with 503 or `UNAVAILABLE`, unless the sink's filters exclude them."],
   ["audit.sink.<name>.mode", "string", unset, "restart", "",

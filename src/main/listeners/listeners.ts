@@ -51,7 +51,13 @@ export async function openClientListeners(deps: ClientListenerDeps): Promise<Cli
   };
 
   try {
-    const audit = await openAudit(config, { log, metrics: deps.metrics, identify: tokenLookup(agent) });
+    const { writerOf } = host;
+    const audit = await openAudit(config, {
+      log,
+      metrics: deps.metrics,
+      identify: tokenLookup(agent),
+      writerOf,
+    });
     if (audit !== undefined) {
       opened.push(audit);
       core.attachAudit?.(audit);

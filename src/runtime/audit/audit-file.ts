@@ -1,11 +1,12 @@
 /**
  * Audit log file sink: writes whole lines asynchronously and rotates by size or age.
  *
- * Rotated files are named by their start time: `audit-{unix nanoseconds}.json`. The file is reopened for each write, so
- * external tools may move or remove it. A partial write is truncated, so the file stays parseable on a full disk.
+ * Rotated files are named by their start time: `audit-{unix nanoseconds}.json`. A restart continues the newest one. The
+ * file is reopened for each write, so external tools may move or remove it. A partial write is truncated, so the file
+ * stays parseable on a full disk. A special file, such as `/dev/stdout`, is neither rotated nor truncated.
  */
-import { closeSync, mkdirSync, openSync, unlinkSync } from "node:fs";
-import { mkdir, open, type FileHandle } from "node:fs/promises";
+import { closeSync, constants, mkdirSync, openSync, statSync, unlinkSync } from "node:fs";
+import { lstat, mkdir, open, type FileHandle } from "node:fs/promises";
 import { dirname } from "node:path";
 import type { AuditSinkConfig } from "../../config/config.ts";
 import { AuditError } from "../../ports/audit.ts";
@@ -16,6 +17,7 @@ import type { Log } from "../../lib/log.ts";
 import type { MetricLabel, Metrics } from "../../lib/metrics.ts";
 import { isDiskFull } from "../data/disk-full.ts";
 import { goFileErrorMessage } from "../data/go-file-errors.ts";
+import { inspectSpecialFile } from "../data/special-file.ts";
 import { RotatedFiles } from "../logging/rotated-files.ts";
 import { LineBatch, type LineListener } from "./line-batch.ts";
 
@@ -25,7 +27,14 @@ export interface AuditFileDeps {
   readonly clock: Clock;
   readonly log: Log;
   readonly metrics: Metrics;
+  /**
+   * Returns the writer of stdout or stderr. It shares a queue with the agent's log, so their lines do not mix. Opening
+   * the path instead fails for a socket, such as systemd's journal.
+   */
+  readonly writerOf?: ((descriptor: number) => LineWriter | undefined) | undefined;
 }
+
+type LineWriter = (bytes: Uint8Array) => Promise<void>;
 
 /** Maximum bytes queued for the disk. Further lines are dropped. */
 const waitingBytesMax = 8 * 1024 * 1024;
@@ -46,8 +55,10 @@ export class AuditFile {
   readonly #deps: AuditFileDeps;
   readonly #labels: readonly MetricLabel[];
   readonly #rotated: RotatedFiles;
+  readonly #isSpecial: boolean;
+  readonly #writer: LineWriter | undefined;
   #file = "";
-  /** True until this process writes to the current file. */
+  /** True until the first write to a new file. */
   #isNew = true;
   #bytes = 0;
   #begunMs = 0;
@@ -62,25 +73,33 @@ export class AuditFile {
 
   /** Checks that the file can be created. Throws `AuditFileError`, except for a full disk, which may recover. */
   constructor(options: AuditFileOptions, deps: AuditFileDeps) {
-    this.#options = options;
+    const special = inspectSpecialFile(options.path);
+    this.#isSpecial = special !== undefined;
+    this.#writer = special?.descriptor === undefined ? undefined : deps.writerOf?.(special.descriptor);
+    this.#options = this.#isSpecial
+      ? { ...options, rotateBytes: undefined, rotateDurationMs: undefined }
+      : options;
     this.#deps = deps;
     this.#rotated = new RotatedFiles(options.path);
     this.#labels = [{ name: "sink", value: options.name }];
     deps.metrics.declareCounter?.("audit.lost", this.#labels);
     this.#rotate();
+    if (this.#writer !== undefined) return;
+
     try {
       mkdirSync(dirname(this.#file), { recursive: true, mode: folderMode });
       closeSync(openSync(this.#file, "a", options.mode));
-      // Avoids leaving an empty file behind on every restart.
-      if (this.#isRotated) unlinkSync(this.#file);
-      this.#writing = this.#writeAll(this.#prune(0));
+      // Avoids leaving an empty file behind on every restart. After a step of the clock, the name may be in use.
+      if (this.#isRotated && statSync(this.#file).size === 0) unlinkSync(this.#file);
     } catch (cause) {
-      if (isDiskFull(cause)) return;
-      throw new AuditFileError(
-        `audit.sink[${JSON.stringify(options.name)}]: ${goFileErrorMessage("open", this.#file, cause)}`,
-        { cause },
-      );
+      if (!isDiskFull(cause)) {
+        throw new AuditFileError(
+          `audit.sink[${JSON.stringify(options.name)}]: ${goFileErrorMessage("open", this.#file, cause)}`,
+          { cause },
+        );
+      }
     }
+    if (this.#isRotated) this.#writing = this.#writeAll(this.#resume());
   }
 
   /** Queues a newline-terminated line, best effort. */
@@ -104,6 +123,21 @@ export class AuditFile {
 
   get #isRotated(): boolean {
     return this.#options.rotateBytes !== undefined || this.#options.rotateDurationMs !== undefined;
+  }
+
+  /** Continues the newest file if it is intact. The first write then rotates it if it is beyond its limits. */
+  async #resume(): Promise<void> {
+    await this.#prune(0);
+    // A file that cannot be listed, read or written is left alone.
+    const newest = await this.#rotated.newest().catch(() => undefined);
+    const bytes = newest && (await wholeLinesSize(newest.path).catch(() => undefined));
+    if (newest === undefined || bytes === undefined) return this.#rotate();
+
+    const { clock } = this.#deps;
+    this.#file = newest.path;
+    this.#bytes = bytes;
+    this.#begunMs = clock.monotonicMs() - Math.max(0, clock.wallMs() - newest.wallMs);
+    this.#isNew = false;
   }
 
   #enqueue(text: string, listener: LineListener | undefined): void {
@@ -178,6 +212,8 @@ export class AuditFile {
   }
 
   async #append(bytes: Buffer): Promise<void> {
+    if (this.#writer !== undefined) return this.#writer(bytes);
+
     await using file = await this.#open();
     const before = (await file.stat()).size;
     try {
@@ -185,7 +221,7 @@ export class AuditFile {
       while (written < bytes.length) written += (await file.write(bytes, written)).bytesWritten;
     } catch (error) {
       // Report the write error, not a failed truncate.
-      await file.truncate(before).catch(() => undefined);
+      if (!this.#isSpecial) await file.truncate(before).catch(() => undefined);
       throw error;
     }
     this.#bytes = before + bytes.length;
@@ -244,4 +280,14 @@ export class AuditFile {
     this.#failure = undefined;
     this.#lost = 0;
   }
+}
+
+/** Returns the size of a regular file that is empty or ends in a newline. Rejects unless it is readable and writable. */
+async function wholeLinesSize(path: string): Promise<number | undefined> {
+  if (!(await lstat(path)).isFile()) return undefined;
+  await using file = await open(path, constants.O_RDWR | constants.O_APPEND);
+  const { size } = await file.stat();
+  if (size === 0) return 0;
+  const { buffer } = await file.read(Buffer.alloc(1), 0, 1, size - 1);
+  return buffer.toString("latin1") === "\n" ? size : undefined;
 }

@@ -1,5 +1,16 @@
 import { afterAll, expect, test } from "bun:test";
-import { mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
+import {
+  appendFileSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { AuditSinkConfig } from "../../config/config.ts";
@@ -177,7 +188,7 @@ test("rotates by size and age, and keeps at most filesMax files", async () => {
     "/v1/kv/3",
     "/v1/kv/4",
   ]);
-  // A restarted agent starts its own file.
+  // The newest file is full, so a restarted agent starts another.
   await clock.pass(1);
   const next = open(options, { clock });
   expect(names()).toEqual(retained);
@@ -192,6 +203,76 @@ test("rotates by size and age, and keeps at most filesMax files", async () => {
   await aged.close();
   expect(readdirSync(join(folder, "aged")).length).toBe(2);
 });
+
+/** Returns a function that starts a sink, logs one line and stops. It resolves with the line count of each file. */
+function restarts(
+  name: string,
+  limits: Partial<AuditSinkConfig>,
+  clock: ManualClock,
+): () => Promise<number[]> {
+  const where = join(folder, name);
+  return async () => {
+    const log = open({ path: join(where, "audit.json"), ...limits }, { clock });
+    log.begin(request);
+    await log.close();
+    const files = readdirSync(where, { withFileTypes: true }).filter((one) => one.isFile());
+    const names = files.map((one) => one.name).toSorted();
+    return names.map((one) => readFileSync(join(where, one), "utf8").split("\n").length - 1);
+  };
+}
+
+test("a restart continues the newest file until the time in its name is too old", async () => {
+  const clock = new ManualClock();
+  const restart = restarts("continued", { rotateDurationMs: 1000, filesMax: 2 }, clock);
+  const counts: number[][] = [];
+  for (const passedMs of [0, 0, 500, 499, 1, 1, 1000]) {
+    await clock.pass(passedMs);
+    counts.push(await restart());
+  }
+  expect(counts).toEqual([[1], [2], [3], [4], [4, 1], [4, 2], [2, 1]]);
+});
+
+test("a restart counts the bytes of the newest file", async () => {
+  // Two lines fit.
+  const restart = restarts("counted", { rotateBytes: 1000 }, new ManualClock());
+  expect([await restart(), await restart(), await restart()]).toEqual([[1], [2], [2, 1]]);
+});
+
+test("a restart leaves a file that ends within a line, or cannot be written", async () => {
+  const where = join(folder, "torn");
+  const restart = restarts("torn", { rotateDurationMs: 1000 }, new ManualClock());
+  await restart();
+  appendFileSync(join(where, readdirSync(where)[0] ?? ""), '{"created_at');
+  expect(await restart()).toEqual([1, 1]);
+  mkdirSync(join(where, "audit-9000000000000000000.json"));
+  expect([await restart(), await restart()]).toEqual([
+    [1, 1, 1],
+    [1, 1, 2],
+  ]);
+});
+
+test.if(haveLinux())(
+  "a special file is not rotated, and stdout is written through its descriptor",
+  async () => {
+    const where = join(folder, "special");
+    mkdirSync(where);
+    const written: string[] = [];
+    const writerOf = (descriptor: number) => async (bytes: Uint8Array) => {
+      written.push(`${descriptor}: ${Buffer.from(bytes).toString().split("\n").length - 1}`);
+    };
+    for (const name of ["null", "stderr", "stdout"]) {
+      symlinkSync(`/dev/${name}`, join(where, name));
+      const log = open(
+        { path: join(where, name), rotateBytes: 1, filesMax: 1, isEnforced: true },
+        { writerOf },
+      );
+      await Promise.all([log.begin(request).admitted, log.begin(request).admitted]);
+      await log.close();
+    }
+    expect(readdirSync(where).toSorted()).toEqual(["null", "stderr", "stdout"]);
+    expect(written).toEqual(["2: 2", "1: 2"]);
+  },
+);
 
 test("a best-effort sink admits requests while the file is unwritable, and logs that once", async () => {
   const where = join(folder, "moved");

@@ -136,6 +136,31 @@ test.each([
   expect(reader.text.length - overfull.length).toBe(isKept ? 3 : 0);
 });
 
+test.each([true, false])(
+  "a delivery is never dropped, and reports its own error: %p",
+  async (canWriteNow) => {
+    const { clock, reader, queue, out, threads, finishWrite } = setUp({ isLog: true, canWriteNow });
+    const drain = async (): Promise<void> => {
+      await clock.pass(100);
+      while (threads.length > 0) finishWrite();
+    };
+    queue.write(out, overfull);
+    const waiting = queue.deliver(out, bytesOf("end"));
+    expect(isDone(waiting)).toBe(false);
+    reader.room = Infinity;
+    await drain();
+    await waiting;
+    expect(reader.text.slice(overfull.length)).toBe("end");
+
+    for (const error of [new Error("failed"), undefined]) {
+      reader.error = error;
+      const outcome = queue.deliver(out, bytesOf("a")).catch((reason: unknown) => reason);
+      await drain();
+      expect(await outcome).toBe(error);
+    }
+  },
+);
+
 test("a child waits for a slow reader, but only a second for a stalled one", async () => {
   const { clock, reader, queue, out } = setUp();
   queue.write(out, "abcdef");

@@ -46,6 +46,8 @@ export class OutputQueue {
   #progressAtMs = 0;
   #hasLoopEnded = false;
   #problem: Error | undefined;
+  /** The last write error, and the end of the bytes that it lost. */
+  #loss: { readonly error: Error; readonly endBytes: number } | undefined;
   readonly #watchers = new Set<() => void>();
 
   constructor(deps: OutputQueueDeps) {
@@ -65,6 +67,18 @@ export class OutputQueue {
   write(target: OutputTarget, data: string | Uint8Array): void {
     if (data.length === 0) return;
     if (this.#isOverfull && (target.kind === "file" ? this.#hasHung : this.#deps.isLog())) return;
+    this.#enqueue(target, data);
+  }
+
+  /** See `OutputSink.deliver`. */
+  async deliver(target: OutputTarget, bytes: Uint8Array): Promise<void> {
+    const startBytes = this.#queuedBytes;
+    this.#enqueue(target, bytes);
+    await this.flush();
+    if (this.#loss !== undefined && this.#loss.endBytes > startBytes) throw this.#loss.error;
+  }
+
+  #enqueue(target: OutputTarget, data: string | Uint8Array): void {
     if (this.#queuedBytes === this.#doneBytes) this.#progressAtMs = this.#deps.clock.monotonicMs();
 
     // Copies, because the caller may reuse its buffer.
@@ -172,6 +186,7 @@ export class OutputQueue {
     } catch (error) {
       if (!(error instanceof Error)) throw error;
       // A full disk, or a reader that has gone. A later write may succeed.
+      this.#loss = { error, endBytes: this.#doneBytes + bytes.length };
       return bytes.length;
     }
   }
@@ -183,6 +198,7 @@ export class OutputQueue {
       (error, count) => {
         if (error === undefined && count === 0) return this.#awaitRoom(target);
         if (target.kind === "file") this.#problem ??= error;
+        if (error !== undefined) this.#loss = { error, endBytes: this.#doneBytes + bytes.length };
         this.#advance(error === undefined ? count : bytes.length);
         this.#resume();
       },

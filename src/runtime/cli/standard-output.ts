@@ -12,7 +12,7 @@ import { sleepNow } from "./pipe-state.ts";
 
 const flushTimeoutMs = 2_000;
 
-interface StandardSink extends Required<OutputSink> {
+interface StandardSink extends Required<Omit<OutputSink, "deliver">>, Pick<OutputSink, "deliver"> {
   flush(): Promise<void>;
   flushUnlessStalled(): Promise<void>;
 }
@@ -96,6 +96,7 @@ export class StandardOutput {
       isTerminal: target.kind === "terminal",
       write: (data) => queue.write(target, data),
       relay: (bytes) => queue.relay(target, bytes),
+      deliver: (bytes) => queue.deliver(target, bytes),
       flush: () => queue.flush(),
       flushUnlessStalled: () => queue.flushUnlessStalled(),
     };

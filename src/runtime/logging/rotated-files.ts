@@ -21,8 +21,22 @@ export class RotatedFiles {
     return this.#pathOf(String(this.#lastNs).padStart(19, "0"));
   }
 
-  /** Removes all but the newest `count` files. Other names, such as `consul-template.log`, do not count. */
+  /** Removes all but the newest `count` files. */
   async prune(count: number): Promise<void> {
+    const stamps = await this.#list();
+    const surplus = stamps.slice(0, Math.max(0, stamps.length - count));
+    await Promise.all(surplus.map((stamp) => rm(this.#pathOf(stamp), { force: true })));
+  }
+
+  /** Returns the newest file, and the time in its name. */
+  async newest(): Promise<{ readonly path: string; readonly wallMs: number } | undefined> {
+    const stamp = (await this.#list()).at(-1);
+    if (stamp === undefined) return undefined;
+    return { path: this.#pathOf(stamp), wallMs: Number(BigInt(stamp) / 1_000_000n) };
+  }
+
+  /** Lists the stamps, oldest first. Other names, such as `consul-template.log`, do not count. */
+  async #list(): Promise<readonly string[]> {
     const stamps = (await readdir(this.#folder))
       .filter((name) => name.startsWith(this.#prefix) && name.endsWith(this.#extension))
       .map((name) => name.slice(this.#prefix.length, name.length - this.#extension.length))
@@ -30,8 +44,7 @@ export class RotatedFiles {
       .sort();
     const newestNs = BigInt(stamps.at(-1) ?? 0);
     if (newestNs > this.#lastNs) this.#lastNs = newestNs;
-    const surplus = stamps.slice(0, Math.max(0, stamps.length - count));
-    await Promise.all(surplus.map((stamp) => rm(this.#pathOf(stamp), { force: true })));
+    return stamps;
   }
 
   #pathOf(stamp: string): string {
