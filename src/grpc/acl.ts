@@ -2,6 +2,7 @@
 import * as codes from "../domain/errors/codes.ts";
 import { hasCode } from "../domain/errors/match.ts";
 import { messageOf } from "../lib/errors.ts";
+import { loginObject } from "../wire/audit/objects.ts";
 import { protoString } from "../wire/protobuf/fields.ts";
 import { protoMap, protoMessage } from "../wire/protobuf/message.ts";
 import { aclLogin, aclLogout } from "../wire/rpc/acl-methods.ts";
@@ -45,6 +46,7 @@ export function aclService({ rpc, datacenter }: AclServiceDeps): GrpcService {
           }
           throw toGrpcError(error, "unauthenticated");
         });
+        call.audit?.(loginObject(token));
         return LoginResponse.encode({ token });
       }),
       Logout: unary(LogoutRequest, async ({ secret, Datacenter }, call) => {

@@ -1,5 +1,5 @@
 /** Audit logging middleware for the gRPC server. */
-import { AuditError, type AuditLog } from "../ports/audit.ts";
+import { AuditError, type AuditedObject, type AuditLog } from "../ports/audit.ts";
 import type { GrpcCall } from "../rpc/grpc/grpc-call.ts";
 import { grpcStatus, grpcStatusName } from "../wire/grpc/framing.ts";
 
@@ -21,9 +21,11 @@ export function auditedGrpc(serve: Serve, audit: AuditLog): Serve {
       secret: call.metadata("x-consul-token"),
     });
 
+    const objects: AuditedObject[] = [];
     let hasEnded = false;
     const end = (status: number, message: string, details?: Uint8Array): void => {
-      if (!hasEnded) trail.end(grpcStatusName(status), status === grpcStatus.ok ? undefined : message);
+      const error = status === grpcStatus.ok ? undefined : message;
+      if (!hasEnded) trail.end(grpcStatusName(status), error, { isFiltered: false, objects });
       hasEnded = true;
       call.end(status, message, details);
     };
@@ -36,6 +38,6 @@ export function auditedGrpc(serve: Serve, audit: AuditLog): Serve {
       return;
     }
 
-    await serve({ ...call, end });
+    await serve({ ...call, end, audit: (object) => void objects.push(object) });
   };
 }

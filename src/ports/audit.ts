@@ -26,6 +26,9 @@ export interface AuditedObject {
   readonly node?: string | undefined;
   /** Present if the object names its own. */
   readonly namespace?: string | undefined;
+  /** The auth method of a login's token, and the caller that it verified. */
+  readonly auth_method?: string | undefined;
+  readonly subject?: string | undefined;
   readonly branch?: "if" | "then" | "else";
   /** The transaction took the other branch, or the queue item was not acknowledged. */
   readonly skipped?: true | undefined;

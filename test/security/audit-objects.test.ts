@@ -393,7 +393,7 @@ test(
 );
 
 test(
-  "a login names the token that it creates, and neither its secret nor the bearer token",
+  "a login names its method, subject and token, and neither its secret nor the bearer token",
   async () => {
     await send("PUT /v1/acl/auth-method", { body: jwtMethod });
     const rule = { AuthMethod: jwtMethod.Name, BindType: "policy", BindName: "app" };
@@ -401,7 +401,10 @@ test(
     const body = { AuthMethod: jwtMethod.Name, BearerToken: signedJwt() };
     const login = await send("POST /v1/acl/login", { body, token: "" });
     const { AccessorID: id, SecretID } = JSON.parse(login.text) as Token;
-    expect((await completion(login)).request.objects).toEqual([{ verb: "create", kind: "token", id }]);
+    expect((await completion(login)).request.objects).toEqual([
+      { verb: "create", kind: "token", id, auth_method: jwtMethod.Name, subject: "ann" },
+    ]);
+    expect(login.text).not.toContain("Subject");
 
     const forged = { ...body, BearerToken: `${body.BearerToken}AA` };
     expect(await objectsOf("POST /v1/acl/login", forged)).toBeUndefined();

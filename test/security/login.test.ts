@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { Resolver } from "node:dns/promises";
 import { messageOf } from "../../src/lib/errors.ts";
+import { until } from "../../src/runtime/testing/until.ts";
 import { ProtoWriter } from "../../src/wire/protobuf/encode.ts";
 import { ProtoMessage } from "../../src/wire/protobuf/testing/raw-message.ts";
 import { startAgent, type AgentProcess } from "../../tools/harness/agent-process.ts";
@@ -45,7 +46,8 @@ beforeAll(async () => {
   cluster.users.set(podToken("web"), { username: "system:serviceaccount:shop:web", uid: "u1" });
   cluster.accounts.set("shop/web", {});
   const rules = `acl { enabled = true default_policy = "deny" tokens { initial_management = "${management}" } }`;
-  agent = await startAgent(undefined, { extra: ["-hcl", rules] });
+  const audit = 'audit { enabled = true sink "console" { path = "/dev/stdout" rotate_bytes = 1 } }';
+  agent = await startAgent(undefined, { extra: ["-hcl", rules, "-hcl", audit] });
   // The leader creates the token after its election.
   await eventually(
     () => call("GET", "/v1/acl/token/self", { token: management }),
@@ -155,6 +157,23 @@ test("login over gRPC", async () => {
   const token = new ProtoMessage(new ProtoMessage(await login("pods", podToken("web"))).bytes(1));
   const self = await call("GET", "/v1/acl/token/self", { token: token.text(2) });
   expect(self.json["AccessorID"]).toBe(token.text(1));
+  // The agent's stdout is a socket, as under systemd.
+  const line = await until("the audit line", () =>
+    agent
+      .output()
+      .split("\n")
+      .slice(0, -1)
+      .find((one) => one.includes("GRPCEvent") && one.includes(token.text(1))),
+  );
+  expect(JSON.parse(line)).toHaveProperty("payload.request.objects", [
+    {
+      verb: "create",
+      kind: "token",
+      id: token.text(1),
+      auth_method: "pods",
+      subject: "system:serviceaccount:shop:web",
+    },
+  ]);
   // Logout is idempotent.
   for (let time = 0; time < 2; time += 1)
     expect(await client.call(`${service}/Logout`, message({ 1: token.text(2) }))).toHaveLength(0);

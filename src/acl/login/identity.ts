@@ -17,6 +17,8 @@ export interface BindingSchema {
 export interface Identity {
   /** The namespace that the auth method's configuration maps the identity to, if any. */
   readonly namespace?: string;
+  /** The provider's name for the caller, for the audit log: a JWT's `sub`, a service account, or an ARN. */
+  readonly subject?: string | undefined;
   readonly variables: Readonly<Record<string, string>>;
   /** An invalid selector never matches; "" always matches. */
   matches(selector: string, guard?: MatchGuard): boolean;

@@ -147,10 +147,12 @@ export class ClaimIdentities {
     this.bindingSchema = this.#fields.bindingSchema(this.#names.map((name) => `value.${name}`));
   }
 
-  of({ value, list }: SelectableClaims): Identity {
+  /** `sub` is the verified claim of that name. */
+  of({ value, list }: SelectableClaims, sub?: unknown): Identity {
     // A missing claim is absent for selectors, but an empty string in bind names.
     const variables = this.#names.map((name) => [`value.${name}`, value[name] ?? ""] as const);
-    return this.#fields.identity({ value, list }, Object.fromEntries(variables));
+    const subject = typeof sub === "string" || typeof sub === "number" ? String(sub) : undefined;
+    return { ...this.#fields.identity({ value, list }, Object.fromEntries(variables)), subject };
   }
 }
 

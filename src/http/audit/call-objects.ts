@@ -7,6 +7,7 @@
 import { kvVerb } from "../../domain/kv-verbs.ts";
 import { displayText, type ByteString } from "../../lib/bytes/byte-string.ts";
 import type { AuditedObject } from "../../ports/audit.ts";
+import { loginObject } from "../../wire/audit/objects.ts";
 import { leaseRegister } from "../../wire/leases/methods.ts";
 import { mirrorWrite } from "../../wire/mirrors/methods.ts";
 import { namespaceWrite, txnApplyAcross, txnReadAcross } from "../../wire/namespaces/methods.ts";
@@ -163,8 +164,8 @@ const meshRows = [
 
 const aclRows = [
   row(acl.aclBootstrap, createdToken),
-  row(acl.aclLogin, createdToken),
-  row(aclOidcCallback, createdToken),
+  row(acl.aclLogin, (_, token) => (token === undefined ? [] : [loginObject(token)])),
+  row(aclOidcCallback, (_, token) => (token === undefined ? [] : [loginObject(token)])),
   row(acl.aclTokenClone, createdToken),
   row(acl.aclTokenSet, ({ ACLToken, Create }, stored) => [
     {

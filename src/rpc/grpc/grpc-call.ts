@@ -1,4 +1,5 @@
 import type { Metadata } from "../../wire/grpc/query-metadata.ts";
+import type { AuditedObject } from "../../ports/audit.ts";
 
 /** An incoming gRPC call. `src/runtime/net/grpc-acceptor.ts` implements it over HTTP/2. */
 export interface GrpcCall {
@@ -21,6 +22,8 @@ export interface GrpcCall {
    * Sends response bytes. Resolves when more can be sent or the caller is gone. `headers` apply only to the first send.
    */
   send(bytes: Uint8Array, headers?: Metadata): Promise<void>;
+  /** Reports an object for the last line of the audit log. Present if the call is audited. */
+  audit?(object: AuditedObject): void;
   /** Sends an HTTP/2 PING. Never calls `onAck` if the connection fails. */
   ping?(onAck: () => void): void;
   /**

@@ -49,7 +49,7 @@ export class AwsValidator implements Validator {
       if (details.id !== caller.id) throw new LoginError("unique id mismatch in login token");
     }
     checkTrusted(details?.arn ?? caller.arn, this.#settings);
-    return this.#identities.of(caller, details);
+    return { ...this.#identities.of(caller, details), subject: details?.arn ?? caller.arn };
   }
 
   async #send({ url, headers, body }: SignedRequest): Promise<string> {

@@ -47,7 +47,8 @@ export class JwtValidator implements Validator {
       claims = await claimsSignedBy(this.#keys, token, JWTSupportedAlgs);
       checkClaims(claims, claimRules(this.#settings), this.#deps.clock.wallMs() / 1000);
     } else claims = await this.#provider.claimsOf(token, BoundAudiences);
-    return this.#identities.of(selectClaims(claims, { values: ClaimMappings, lists: ListClaimMappings }));
+    const selected = selectClaims(claims, { values: ClaimMappings, lists: ListClaimMappings });
+    return this.#identities.of(selected, claims["sub"]);
   }
 }
 

@@ -57,7 +57,8 @@ export class KubernetesValidator implements Validator {
     const [namespace, name] = [account.namespace, account.name].map(encodeURIComponent);
     try {
       const found = await this.#call(`/api/v1/namespaces/${namespace}/serviceaccounts/${name}`);
-      const identity = this.#identities.of(account, found);
+      const subject = `system:serviceaccount:${account.namespace}:${account.name}`;
+      const identity = { ...this.#identities.of(account, found), subject };
       const {
         MapNamespaces,
         ConsulNamespacePrefix: prefix,

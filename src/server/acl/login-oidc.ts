@@ -202,7 +202,8 @@ export class OidcValidator implements Validator {
     if (this.#settings.VerboseOIDCLogging) {
       this.#deps.log.debug("OIDC provider response", { method: this.#name, claims: any.json(all) });
     }
-    return this.#identities.of(selectClaims(all, { values: ClaimMappings, lists: ListClaimMappings }));
+    const selected = selectClaims(all, { values: ClaimMappings, lists: ListClaimMappings });
+    return this.#identities.of(selected, claims["sub"]);
   }
 
   /** Fetches additional claims from the UserInfo endpoint, if any. Errors do not fail the login. */

@@ -45,6 +45,8 @@ test("jwt: a token signed by a configured key yields its identity", async () => 
   });
   const ann = await method.identify(ownToken({ sub: "ann", org: { unit: "pay" }, groups: ["dev"] }));
   expect(ann.variables).toEqual({ "value.who": "ann", "value.unit": "pay", "value.mail": "" });
+  expect(ann.subject).toBe("ann");
+  expect((await method.identify(ownToken({ mail: "ann@example.com" }))).subject).toBeUndefined();
   expect(ann.matches('value.unit == pay and "dev" in list.groups')).toBe(true);
   expect(await rejection(method.identify(""))).toThrow("missing jwt");
   expect(await rejection(method.identify(ownToken({ sub: "ann", aud: "x" })))).toThrow(
@@ -95,7 +97,10 @@ test("kubernetes: TokenReview identifies the account, and an annotation can over
   });
   expect(web.matches("serviceaccount.namespace==shop and serviceaccount.name!=api")).toBe(true);
   cluster.accounts.set("shop/web", { "consul.hashicorp.com/service-name": "front" });
-  expect((await method.identify(podToken("web"))).variables["serviceaccount.name"]).toBe("front");
+  expect(await method.identify(podToken("web"))).toMatchObject({
+    variables: { "serviceaccount.name": "front" },
+    subject: "system:serviceaccount:shop:web",
+  });
   cluster.accounts.clear();
   const refusals: readonly (readonly [string, string])[] = [
     [podToken("web"), 'annotation lookup failed: Kubernetes refused: serviceaccounts "web" not found'],
@@ -171,6 +176,7 @@ test("aws-iam: the request goes to the configured endpoint with the signed host"
   const shown = awsBearerToken({ headers: { ...signature, ...detailsHeaders() } });
   const web = await method.identify(shown);
   expect(web.variables).toMatchObject({ entity_name: "web", "entity_tags.team": "R&D" });
+  expect(web.subject).toBe("arn:aws:iam::123456789012:role/teams/web");
   expect(aws.hosts).toEqual([
     "sts.us-east-1.amazonaws.com",
     "sts.us-east-1.amazonaws.com",
@@ -214,7 +220,9 @@ async function logIn(provider: MockOidcProvider, config: JsonObject): Promise<un
   const method = browserMethod(provider, "people", { config });
   const url = await method.begin({ redirectUri: callback, clientNonce: "", meta: null });
   const { state = "", code = "" } = Object.fromEntries((await provider.visit(url)).searchParams);
-  return (await method.finish({ state, code, clientNonce: "" })).identity.variables["value.who"];
+  const { identity } = await method.finish({ state, code, clientNonce: "" });
+  expect(identity.subject).toBe("ann");
+  return identity.variables["value.who"];
 }
 
 test("oidc: accepts the unset fields of newer Go clients, and can turn PKCE off", async () => {

@@ -19,7 +19,7 @@ import { aclLogin, aclLogout } from "../../wire/rpc/acl-methods.ts";
 import { PermissionDeniedError, RpcError } from "../../wire/rpc/method.ts";
 import { map } from "../../wire/schema/collections.ts";
 import { str } from "../../wire/schema/scalars.ts";
-import { AclToken, type AclAuthMethod } from "../../wire/structs/acl.ts";
+import { AclToken, type AclAuthMethod, type AclLoginReply } from "../../wire/structs/acl.ts";
 import { blockingRead, withIndex } from "../blocking.ts";
 import {
   type AnyEndpoint,
@@ -85,7 +85,7 @@ async function tokenFor(
     identity,
     meta,
   }: { readonly method: AclAuthMethod; readonly identity: Identity; readonly meta: Meta },
-): Promise<AclToken> {
+): Promise<AclLoginReply> {
   const home = scope.in(loginNamespace(method, identity));
   const bindings = evaluateBindingRules(rulesOf(scope, method.Name), identity, {
     datacenter: server.settings.datacenter,
@@ -111,7 +111,7 @@ async function tokenFor(
     ExpirationTTL: method.MaxTokenTTL,
   });
 
-  return createToken(
+  const created = await createToken(
     {
       server:
         home.namespace === scope.namespace
@@ -125,6 +125,7 @@ async function tokenFor(
     token,
     { isLogin: true },
   );
+  return { ...created, Subject: identity.subject };
 }
 
 /** Returns "" rather than failing the login if the name cannot be computed or stored. */

@@ -1,5 +1,6 @@
 /** Bounds the objects that one line of the audit log names. */
 import type { AuditedObject } from "../../ports/audit.ts";
+import type { AclLoginReply } from "../structs/acl.ts";
 import { cutText } from "../../lib/text/characters.ts";
 
 const objectsMax = 128;
@@ -8,6 +9,18 @@ const textLengthMax = 256;
 /** Cuts a text that a caller has chosen. An empty one is omitted. */
 export function boundedText(text: string | undefined): string | undefined {
   return text === undefined || text === "" ? undefined : cutText(text, textLengthMax);
+}
+
+/** Names the token of a verified login. Its accessor links later lines to the subject. */
+export function loginObject({ Name, AccessorID, AuthMethod, Subject }: AclLoginReply): AuditedObject {
+  return {
+    verb: "create",
+    kind: "token",
+    name: Name,
+    id: AccessorID,
+    auth_method: AuthMethod,
+    subject: Subject,
+  };
 }
 
 /** The fields of a completion event's `request`. */
@@ -42,6 +55,7 @@ function bounded(one: AuditedObject): AuditedObject {
     id: boundedText(one.id),
     node: boundedText(one.node),
     namespace: boundedText(one.namespace),
+    subject: boundedText(one.subject),
   };
 }
 

@@ -1,5 +1,5 @@
 /** OIDC login RPCs. Consul CE has none, so the names are Proconsul's. */
-import { AclToken } from "../structs/acl.ts";
+import { AclLoginReply } from "../structs/acl.ts";
 import {
   AclBrowserMethodList,
   AclOidcAuthUrlRequest,
@@ -22,7 +22,7 @@ export const aclOidcCallback = write("ACL.OIDCCallback", {
   writes: { none: "It creates a token with a new ID." },
   trustsLease: true,
   request: AclOidcCallbackRequest,
-  reply: AclToken,
+  reply: AclLoginReply,
   access: { open: "The auth method authenticates the caller." },
   tenancy: "namespace",
   rateClass: "read",

@@ -4,7 +4,7 @@ import { jsonMethods, type Codec, type Infer } from "../schema/codec.ts";
 import { any, list, map, ptr } from "../schema/collections.ts";
 import { namespacedStruct } from "../schema/namespaced.ts";
 import { bareName, bool, bytes, durationNs, durationText, str } from "../schema/scalars.ts";
-import { added, field, struct } from "../schema/struct.ts";
+import { rare, added, field, struct } from "../schema/struct.ts";
 import { exactTime } from "../schema/time.ts";
 import { raftIndex } from "./common.ts";
 import { features } from "../gossip/features.ts";
@@ -106,6 +106,10 @@ export const aclTokenFields = {
 /** Snapshot record 17. */
 export const AclToken = namespacedStruct("ACLToken", aclTokenFields);
 export type AclToken = Infer<typeof AclToken>;
+
+/** The token of a login. `Subject` is only for the audit log, and is absent from an older server's reply. */
+export const AclLoginReply = namespacedStruct("ACLLoginReply", { ...aclTokenFields, Subject: rare(str) });
+export type AclLoginReply = Infer<typeof AclLoginReply>;
 
 /** The fields of a token or role that link it to other rows. */
 export const AclLinkFields = struct("ACLLinkFields", {
