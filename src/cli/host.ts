@@ -23,7 +23,7 @@ export interface OutputSink {
    * one, the output is queued up to a limit, and dropped once the reader has hung.
    */
   relay?(bytes: Uint8Array): Promise<void>;
-  /** Resolves once the bytes are written, unmixed with other output. Never drops them, and rejects with a write error. */
+  /** Resolves once the bytes are written, unmixed with other output. Never drops them. Rejects with a write error. */
   deliver?(bytes: Uint8Array): Promise<void>;
 }
 

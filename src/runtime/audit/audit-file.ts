@@ -282,7 +282,7 @@ export class AuditFile {
   }
 }
 
-/** Returns the size of a regular file that is empty or ends in a newline. Rejects unless it is readable and writable. */
+/** Returns the size of a regular file that is empty or ends in a newline. Rejects unless it can be opened. */
 async function wholeLinesSize(path: string): Promise<number | undefined> {
   if (!(await lstat(path)).isFile()) return undefined;
   await using file = await open(path, constants.O_RDWR | constants.O_APPEND);
