@@ -145,6 +145,8 @@ async function parametersReadBy({ path, method, operation }: Entry): Promise<Rea
       job: untimedSlicer(),
       warnOnce: () => undefined,
       openWrite: () => undefined,
+      announceWrite: () => new DisposableStack(),
+      endWrite: () => undefined,
       bodyParts: () => byteStream([], 0),
       method,
       path: filled,

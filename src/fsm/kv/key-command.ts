@@ -20,7 +20,7 @@ import type { WriteTarget } from "../../wire/rpc/method.ts";
 import { withDeclaredLevel } from "./declared-level.ts";
 
 /** A key, or all keys with a prefix, that a command may write. */
-export interface Touch extends WriteTarget {
+export interface Touch extends Omit<WriteTarget, "effect"> {
   readonly name: ByteString;
   readonly extent: "key" | "tree";
   /** Position of the operation in a transaction. */

@@ -54,7 +54,7 @@ async function handle(
     context.rpc.call(kvsApplyBatch, { ...common, Ops }).catch((error: unknown) => {
       throw httpErrorOf(batchRefusals, error);
     });
-  const parse = (body: Uint8Array): Promise<readonly KVBatchOp[]> =>
+  const parse = async (body: Uint8Array): Promise<readonly KVBatchOp[]> =>
     context.slicer.run(parseBatch(body, context));
 
   // A small batch names its keys before it waits, so that its caller's later writes to them can wait for it.

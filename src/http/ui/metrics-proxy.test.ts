@@ -57,6 +57,8 @@ async function send(
     job: untimedSlicer(),
     warnOnce: () => undefined,
     openWrite: () => undefined,
+    announceWrite: () => new DisposableStack(),
+    endWrite: () => undefined,
     bodyParts: () => byteStream([], 0),
     isPretty: false,
     namespace: "",

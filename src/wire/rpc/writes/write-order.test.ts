@@ -6,6 +6,8 @@ test.each([
   ["node", 0],
 ] as const)("a write of a %s waits for %d deletions of a tree with its name", (extent, count) => {
   const order = new WriteOrder(() => undefined);
-  order.insert({ serial: 1, targets: [{ extent: "tree", name: "web" }] });
-  expect(order.findEarlier({ serial: 2, targets: [{ extent, name: "web-1" }] })).toHaveLength(count);
+  order.insert({ serial: 1, targets: [{ extent: "tree", name: "web", effect: "delete" }] });
+  expect(
+    order.findEarlier({ serial: 2, targets: [{ extent, name: "web-1", effect: "other" }] }),
+  ).toHaveLength(count);
 });
