@@ -1,5 +1,5 @@
 /** Kinds of events in the activity timeline. */
-export const activityKinds = ["health", "key", "config", "service", "node", "leader"] as const;
+export const activityKinds = ["health", "key", "config", "service", "node", "leader", "acl"] as const;
 export type ActivityKind = (typeof activityKinds)[number];
 
 /** Maximum events in one page. */

@@ -19,9 +19,9 @@ export function announceDiscard(server: ServerContext, scope: Scope): boolean {
   return true;
 }
 
-interface Origin {
-  readonly caller?: { readonly authorizer: Caller["authorizer"] | undefined };
-  readonly cause?: RemovalCause | typeof maintenanceCause | undefined;
+export interface Origin {
+  readonly caller?: { readonly authorizer: Caller["authorizer"] | undefined } | undefined;
+  readonly cause?: RemovalCause | typeof maintenanceCause | "login" | "invitation" | "replicated" | undefined;
 }
 
 /** Without an authorizer, the leader itself is the author. Older servers ignore the stamp of a catalog command. */
@@ -35,4 +35,12 @@ export function changeStamp(
     AccessorID: accessor === serverTokenKey ? "" : accessor,
     Cause: cause ?? "",
   };
+}
+
+/** Returns the stamp of an ACL write; `undefined` while a peer would leave the write out of its timeline. */
+export function aclStamp(
+  server: Pick<ServerContext, "clock" | "consensus" | "expiryClock">,
+  origin: Origin = {},
+): ChangeStamp | undefined {
+  return server.consensus.gate.has(features.fullActivity) ? changeStamp(server, origin) : undefined;
 }

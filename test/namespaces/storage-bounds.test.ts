@@ -31,7 +31,7 @@ const bounds: Readonly<Record<Bound, string>> = {
   Sessions: "sessions",
   Objects:
     "aclTokens aclPolicies aclRoles aclBindingRules aclAuthMethods tenantTokens configEntries configLinks systemMetadata",
-  evicted: "activityLog appliedClockSteps overrides passages sequenceMarks",
+  evicted: "activityLog aclObjectChanges tokenChanges appliedClockSteps overrides passages sequenceMarks",
   operator: `nodes coordinates namespaces preparedQueries legacyIntentions caRoots caProviderStates caConfigs
     peerings trustBundles peeringSecrets federationStates autopilotConfigs mirrors invitations invitationUses`,
   constant: "modes globalEntryChange appliedFeatures tally",

@@ -120,6 +120,26 @@ describeInBrowser("an agent with a past", () => {
     await page.getByText("No events match.").waitFor();
   });
 
+  test("a widened policy shows its author and its rules, and links to the policy", async () => {
+    const rules = (level: string): string => `mesh = "read" key "${markup}" { policy = "${level}" }`;
+    const { ID } = await root.json("PUT acl/policy", { Name: "widened", Rules: rules("read") });
+    await root.json(`PUT acl/policy/${ID}`, { Name: "widened", Rules: rules("write") });
+    const page = await open("activity?q=widened");
+    await page.getByRole("button", { name: /^Access/u }).click();
+    const row = page.locator(".event-acl", { hasText: "Access changed" });
+    await row.getByRole("button", { name: "Show all 3" }).click();
+
+    expect(await row.locator(".event-grants > li").allInnerTexts()).toEqual([
+      `+ key "${markup}" { policy = "write" }`,
+      `− key "${markup}" { policy = "read" }`,
+      '= mesh = "read"',
+      "Show fewer",
+    ]);
+    expect(await row.locator(".event-author").innerText()).toBe("by Initial Management Token");
+    expect(await row.getByRole("link").getAttribute("href")).toEndWith(`/acls/policies/${ID}`);
+    expect([await accessibilityViolations(page), problems]).toEqual([[], []]);
+  });
+
   test("the service list shows each service's last hour, and the History tab a period's details", async () => {
     const page = await open("services");
     const mail = page.getByRole("row", { name: /^mail/u });
@@ -150,11 +170,12 @@ describeInBrowser("an agent with a past", () => {
   });
 
   test("queues show their depth and workers, also after a long one, and leases their last renewal", async () => {
-    for (const Key of ["jobs/", "jobs/", "mail/"])
+    for (const Key of ["jobs/", "jobs/", "mail/"]) {
       await root.json(
         "PUT txn",
         Array.from({ length: 60 }, () => ({ KV: { Verb: "sequence", Key } })),
       );
+    }
     await root.json(`PUT queue/claim/mail/?session=${await sessionOf("mailer")}`);
     await root.json("PUT lease/register", { Node: "lambda", TTL: "1h", Service: { Name: "resize" } });
     const page = await open("sessions/queues");
@@ -315,8 +336,9 @@ describeInBrowser("an agent with a past", () => {
   });
 
   test("an intention from another namespace is named so, and deleting it spares its namesake", async () => {
-    for (const source of ["team/web", "web"])
+    for (const source of ["team/web", "web"]) {
       await root.json(`PUT connect/intentions/exact?source=${source}&destination=db`, { Action: "allow" });
+    }
     const page = await open("intentions");
     await page.getByRole("link", { name: "team/web" }).click();
     await page.getByRole("button", { name: "Delete…" }).click();
@@ -376,7 +398,7 @@ describeInBrowser("an agent with a past", () => {
   });
 
   test("rows that appear during a fling show their name, and the rest once it ends", async () => {
-    for (let part = 0; part < 5; part += 1)
+    for (let part = 0; part < 5; part += 1) {
       await root.json(
         "PUT txn",
         Array.from({ length: 64 }, (_, at) => ({
@@ -387,6 +409,7 @@ describeInBrowser("an agent with a past", () => {
           },
         })),
       );
+    }
     const page = await open("services");
     await page.getByText("many-0-0").waitFor();
     // A scrolled list holds back new rows, and a short one ignores flings.

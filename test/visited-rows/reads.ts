@@ -144,7 +144,7 @@ export const exceptions: readonly Exception[] = [
   {
     reason: "Counts all events for its total, even for a short page.",
     spansNamespaces: true,
-    tables: [["activity?limit=1 => {", "ActivityLog HealthHistoryLog KvHistoryLog kvs"]],
+    tables: [["activity?limit=1 => {", "ActivityLog AclLog HealthHistoryLog KvHistoryLog acl-tokens kvs"]],
   },
   {
     reason: "Merges the histories. That of the default namespace has the events of the nodes.",
@@ -152,7 +152,7 @@ export const exceptions: readonly Exception[] = [
     tables: [
       [
         "activity?search=mine | activity/counts => { | STREAM activity =>",
-        "ActivityLog HealthHistoryLog KvHistoryLog kvs",
+        "ActivityLog AclLog HealthHistoryLog KvHistoryLog acl-tokens kvs",
       ],
     ],
   },

@@ -2,9 +2,10 @@ import type { AdditionImports } from "./additions.ts";
 
 /** All imports from the core into additions. Build a new feature on the public API, as roll-outs are, and add none. */
 export const additionImports: AdditionImports = {
+  "fsm/acl/acl-commands.ts": ["state/activity/acl-record.ts"],
   "fsm/catalog/catalog-commands.ts": ["wire/structs/activity/records.ts"],
   "fsm/fsm.ts": ["state/kv/revisions.ts", "state/locks/handover.ts", "state/locks/lock-delays.ts"],
-  "fsm/joining/command.ts": ["state/activity/record.ts"],
+  "fsm/joining/command.ts": ["state/activity/acl-record.ts", "state/activity/record.ts"],
   "fsm/kv/key-command.ts": ["state/kv/history.ts"],
   "fsm/namespaces/envelopes.ts": ["state/overrides/table.ts"],
   "fsm/namespaces/namespace-command.ts": ["state/overrides/table.ts", "state/queues/settings.ts"],
@@ -73,6 +74,7 @@ export const additionImports: AdditionImports = {
   "server/txn/txn-kv-ops.ts": ["state/queues/restore.ts"],
   "server/txn/txn-pre-apply.ts": ["server/mirrors/local-writes.ts", "server/overrides/owner-writes.ts"],
   "server/txn/txn.ts": ["server/mirrors/local-writes.ts"],
+  "state/acl/author.ts": ["state/activity/acl-log.ts"],
   "state/catalog/checks.ts": [
     "domain/overrides/drain-check.ts",
     "state/catalog/health-history.ts",
@@ -103,7 +105,6 @@ export const additionImports: AdditionImports = {
     "state/locks/contenders.ts",
     "state/locks/lock-delays.ts",
   ],
-  "state/store/change-log.ts": ["wire/structs/activity/records.ts"],
   "state/stored-tables.ts": [
     "state/locks/contenders.ts",
     "state/mirrors/mirrors.ts",

@@ -74,3 +74,27 @@ test("activity rejects an option after a word, which would become an exclusion",
   const { stderr } = await runFake(["activity", "payments", "-cache/", "-STALE"], { respond });
   expect(stderr).toBe("No activity found.\n");
 });
+
+test("activity shows the grants that an ACL change added and removed", async () => {
+  const policy = (Value: string, ID = Value) => ({ Kind: "policy", Value, ID });
+  const ID = "1a2b3c4d-0000-4000-8000-000000000000";
+  const token = { Time, Index: 7, Kind: "acl", ACLKind: "token", ID, Name: "ci", Operation: "update" };
+  const rules = Array.from({ length: 7 }, (_, at) => ({ Kind: "rule", Value: `r${at}` }));
+  const body = JSON.stringify([
+    {
+      ...token,
+      Fields: ["Policies"],
+      Before: [policy("a"), policy("b")],
+      After: [policy("a2", "a"), policy("c")],
+    },
+    { ...token, Name: "", Operation: "delete", Cause: "expired", Before: [policy("c")] },
+    { ...token, ACLKind: "policy", Operation: "create", Author: "alice", After: rules },
+  ]);
+  const headers = { "x-proconsul-history": "on", "x-proconsul-total-count": "3" };
+  const { stdout } = await runFake(["activity"], { respond: () => ({ headers, body }) });
+  expect(stdout.replaceAll(/ +/gu, " ").trimEnd().split("\n").slice(1)).toEqual([
+    "2026-01-02T03:04:05Z 7 acl token ci (1a2b3c4d) update - Policies: +policy c, -policy b",
+    `2026-01-02T03:04:05Z 7 acl token ${ID} delete - expired: -policy c`,
+    "2026-01-02T03:04:05Z 7 acl policy ci create alice +r0, +r1, +r2, +r3, +r4, +r5, …",
+  ]);
+});

@@ -16,6 +16,7 @@ import { CommandFailure, defineCommand, orFail } from "../command.ts";
 import { connectForList } from "../list-client.ts";
 import { formatFlag, isJsonWanted, jsonTime, printJson } from "../output/format.ts";
 import { outputSummary, printable } from "./health/check-output.ts";
+import { diffGrants, renderGrant } from "../../domain/acl-grants.ts";
 
 const flags = {
   ...clientFlags,
@@ -32,14 +33,15 @@ export const activityCommand = defineCommand({
   usage: "activity [options] [WORD...]",
   writes: "nothing",
   about: `Lists what changed, newest first: health, keys, config entries, service instances, drains, weights,
-maintenance, nodes and leaders. An automatic removal has its reason.
+maintenance, nodes, leaders and, with acl:read, ACLs. An automatic removal has its reason.
 
     $ {program} activity -since=15m
     $ {program} activity -kind=key -kind=config payments
+    $ {program} activity -kind=acl
 
-Words select the events that contain all of them. Eight or more characters of an accessor ID select that token's changes. The index of a key's event is a version for "kv history -version". Requires Proconsul servers.
+Words select the events that contain all of them. Eight or more characters of an accessor ID select that token's changes, and the changes to it. The index of a key's event is a version for "kv history -version". Requires Proconsul servers.
 
-The table hides sequence keys, such as queue items, unless a word names their prefix. JSON output includes them.`,
+The table hides sequence keys, such as queue items, unless a word names their prefix. JSON output includes them, and all grants before and after an ACL change.`,
   flags,
   run: async (context) => {
     const isJson = isJsonWanted(context.flags);
@@ -120,13 +122,32 @@ function cells(event: ActivityEvent): readonly string[] {
   const { Time, Index, Kind, From, Operation, Author, AccessorID, Fields, Output } = event;
   const time = Time === undefined ? "-" : new Date(Time).toISOString().replace(/\.\d+/u, "");
   const change = From === "" ? Operation : `${From} -> ${Operation}`;
-  const details = Fields.join(", ") || outputSummary(Output);
+  const details = Kind === "acl" ? aclDetails(event) : Fields.join(", ") || outputSummary(Output);
   return [time, String(Index), Kind, subjectOf(event), change, Author || AccessorID || "-", details].map(
     printable,
   );
 }
 
-function subjectOf({ Kind, Name, Node, ServiceID, CheckID, ConfigKind }: ActivityEvent): string {
+const shownGrantsMax = 6;
+
+/** Lists the added grants with a plus, and the removed ones with a minus. */
+function aclDetails({ Before, After, Fields, Cause, IsCut }: ActivityEvent): string {
+  const { Added, Removed } = diffGrants(Before, After);
+  const changes = [
+    ...Added.map((one) => `+${renderGrant(one)}`),
+    ...Removed.map((one) => `-${renderGrant(one)}`),
+  ];
+  const more = IsCut || changes.length > shownGrantsMax ? ["…"] : [];
+  const grants = [...changes.slice(0, shownGrantsMax), ...more].join(", ");
+  return [Cause || Fields.join(", "), grants].filter((part) => part !== "").join(": ");
+}
+
+function subjectOf({ Kind, Name, Node, ServiceID, CheckID, ConfigKind, ACLKind, ID }: ActivityEvent): string {
+  if (Kind === "acl") {
+    // Their names are not unique.
+    const hasId = Name !== "" && (ACLKind === "token" || ACLKind === "binding-rule");
+    return `${ACLKind} ${Name || ID}${hasId ? ` (${ID.slice(0, 8)})` : ""}`;
+  }
   if (Kind === "health" || Kind === "service") return `${ServiceID || CheckID} on ${Node}`;
   return Kind === "config" ? `${ConfigKind}/${Name}` : Name;
 }

@@ -23,6 +23,11 @@ const toEvent = pickOf(wireReads.ActivityEvent, {
   Cause: true,
   Output: true,
   Fields: true,
+  ACLKind: true,
+  ID: true,
+  Before: true,
+  After: true,
+  IsCut: true,
   AccessorID: true,
   Author: true,
 });

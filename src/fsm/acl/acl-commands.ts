@@ -5,7 +5,7 @@
  * uniqueness, existence of linked rows) are checked again here, identically on every server. A batch applies wholly or
  * not at all. Source: Consul's state/acl.go.
  */
-import type { SlicedWork } from "../../lib/async/sliced-work.ts";
+import type { MaybeSliced, SlicedWork } from "../../lib/async/sliced-work.ts";
 import * as codes from "../../domain/errors/codes.ts";
 import { foldNamespace, namespaceOf } from "../../domain/namespaces.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
@@ -39,6 +39,17 @@ import {
 import { aclWrites } from "./acl-writes.ts";
 import { encodedCommand, type AnyCommand } from "../command.ts";
 import { NamespaceRefusal } from "../namespaces/envelopes.ts";
+import {
+  recordAuthMethod,
+  recordBindingRule,
+  recordPolicy,
+  recordRole,
+  recordToken,
+  type AclRecorder,
+  type AclRowChange,
+} from "../../state/activity/acl-record.ts";
+import type { ChangeStamp } from "../../wire/kv/structs.ts";
+import type { StructCodec } from "../../wire/schema/struct.ts";
 
 type Link = Encoded<{ readonly ID: string; readonly Name: string }>;
 type Named = AclPolicy | AclRole;
@@ -50,12 +61,13 @@ interface Batch<T> {
   readonly isLocal?: (row: Encoded<T>) => boolean;
   /** Returns the row to store, an error message, or `undefined` to skip it. */
   readonly admit: (row: Encoded<T>) => Encoded<T> | string | undefined;
+  readonly record: AclRecorder<T>;
 }
 
 function upsertAll<T extends RaftIndexes & { readonly Namespace?: string }, Group extends string>(
   scope: Scope,
   { table }: AclTable<T, Group>,
-  { index, rows, isLocal, admit }: Batch<T>,
+  { index, rows, isLocal, admit, record }: Batch<T>,
 ): Refusal | undefined {
   for (const given of rows) {
     // A row's namespace decides what it grants, so it is never left to the proposer.
@@ -70,7 +82,7 @@ function upsertAll<T extends RaftIndexes & { readonly Namespace?: string }, Grou
     const isCounted = Namespace !== "" && !table.has(scope, table.spec.key(row));
     const full = isCounted ? newObjectProblem(scope, { isReplicated: isLocal?.(row) !== true }) : undefined;
     if (full !== undefined) return new NamespaceRefusal(full);
-    upsertEncoded(scope, table, { row, index });
+    record(scope, upsertEncoded(scope, table, { row, index }));
   }
   return undefined;
 }
@@ -78,9 +90,25 @@ function upsertAll<T extends RaftIndexes & { readonly Namespace?: string }, Grou
 function deleteAll<T, Group extends string>(
   scope: Scope,
   { table }: AclTable<T, Group>,
-  [index, ids]: readonly [number, readonly string[] | null],
+  [index, ids, record]: readonly [number, readonly string[] | null, AclRecorder<T>],
 ): void {
-  for (const id of ids ?? []) table.delete(scope, index, id.toLowerCase());
+  for (const id of ids ?? []) {
+    record(scope, { index, before: table.delete(scope, index, id.toLowerCase()), after: undefined });
+  }
+}
+
+/** Declares a command whose changes enter the timeline if it has a stamp. */
+function aclCommand<Body extends { readonly Stamp: ChangeStamp | null | undefined }, Result>(
+  write: { readonly type: number; readonly codec: StructCodec<Body> },
+  apply: (scope: Scope, index: number, request: Encoded<Body>) => MaybeSliced<Result>,
+): AnyCommand {
+  return encodedCommand(write, (scope, index, request) =>
+    scope.withStamp({ stamp: request.get("Stamp") ?? null }, () => apply(scope, index, request)),
+  );
+}
+
+function policyRecorder(rules: AclRowChange<AclPolicy>["rules"]): AclRecorder<AclPolicy> {
+  return (scope, change) => recordPolicy(scope, { ...change, rules });
 }
 
 function has<T, Group extends string>(scope: Scope, { table }: AclTable<T, Group>, id: string): boolean {
@@ -181,11 +209,8 @@ function isTakenElsewhere(scope: Scope, token: Encoded<AclToken>): boolean {
 function deleteTokens(scope: Scope, index: number, accessors: readonly string[]): void {
   for (const accessor of accessors) {
     const key = accessor.toLowerCase();
-    aclTokens.table.delete(
-      scope.in(scope.namespace || (tenantTokens.get(scope, key)?.namespace ?? "")),
-      index,
-      key,
-    );
+    const owner = scope.in(scope.namespace || (tenantTokens.get(scope, key)?.namespace ?? ""));
+    recordToken(owner, { index, before: aclTokens.table.delete(owner, index, key), after: undefined });
   }
 }
 
@@ -249,12 +274,13 @@ function authMethodProblem(method: Encoded<AclAuthMethod>): string | undefined {
 function* deleteAuthMethod(scope: Scope, index: number, key: string): SlicedWork<void> {
   const method = aclAuthMethods.table.delete(scope, index, key);
   if (method === undefined) return;
+  recordAuthMethod(scope, { index, before: method, after: undefined });
   const isLocal = method.get("TokenLocality") !== "global";
 
   const link = linkValue("method", key);
   for (const rule of aclBindingRules.table.walkGroup(scope, "byLink", link)) {
     if (rule.get("AuthMethod").toLowerCase() === key) {
-      deleteAll(scope, aclBindingRules, [index, [rule.get("ID")]]);
+      deleteAll(scope, aclBindingRules, [index, [rule.get("ID")], recordBindingRule]);
     }
     yield;
   }
@@ -279,7 +305,7 @@ function* deleteAuthMethod(scope: Scope, index: number, key: string): SlicedWork
 }
 
 export const aclCommands: readonly AnyCommand[] = [
-  encodedCommand(aclWrites.bootstrap, (scope, index, request) => {
+  aclCommand(aclWrites.bootstrap, (scope, index, request) => {
     const [done, reset] = [scope.maxIndex(bootstrapIndex), request.get("ResetIndex")];
     if (done !== 0 && reset !== done) {
       return new Refusal(reset === 0 ? codes.bootstrapDone.text : "Invalid ACL bootstrap reset index");
@@ -287,11 +313,11 @@ export const aclCommands: readonly AnyCommand[] = [
     const token = request.child("Token", AclToken);
     const problem = tokenProblem(scope, token, {});
     if (problem !== undefined) return new Refusal(`failed inserting bootstrap token: ${problem}`);
-    upsertEncoded(scope, aclTokens.table, { row: tokenWithNames(scope, token), index });
+    recordToken(scope, upsertEncoded(scope, aclTokens.table, { row: tokenWithNames(scope, token), index }));
     scope.setIndex(bootstrapIndex, index);
     return undefined;
   }),
-  encodedCommand(aclWrites.setTokens, (scope, index, request) => {
+  aclCommand(aclWrites.setTokens, (scope, index, request) => {
     const isCas = request.get("CAS");
     const rules = {
       isReplicated: request.get("FromReplication"),
@@ -302,6 +328,7 @@ export const aclCommands: readonly AnyCommand[] = [
       index,
       rows: request.children("Tokens", AclToken),
       isLocal: (token) => token.get("Local"),
+      record: recordToken,
       admit: (token) =>
         // A tenant that reuses the ID of a local token must not stop the replication.
         (isCas && !isUnchanged(scope, token)) || (rules.isReplicated && isTakenElsewhere(scope, token))
@@ -309,16 +336,17 @@ export const aclCommands: readonly AnyCommand[] = [
           : (tokenProblem(scope, token, rules) ?? tokenWithNames(scope, token)),
     });
   }),
-  encodedCommand(
+  aclCommand(
     aclWrites.setPolicies,
     (scope, index, request) =>
       upsertAll(scope, aclPolicies, {
         index,
         rows: request.children("Policies", AclPolicy),
         admit: (policy) => nameProblem(scope, policy, [aclPolicies, "Policy"]) ?? policy,
+        record: policyRecorder(request.get("RuleChanges")),
       }) ?? index,
   ),
-  encodedCommand(aclWrites.setRoles, (scope, index, request) => {
+  aclCommand(aclWrites.setRoles, (scope, index, request) => {
     const allowsMissingLinks = request.get("AllowMissingLinks");
     const rows = request.children("Roles", AclRole);
     return (
@@ -326,10 +354,11 @@ export const aclCommands: readonly AnyCommand[] = [
         index,
         rows,
         admit: (role) => admitRole(scope, role, allowsMissingLinks),
+        record: recordRole,
       }) ?? index
     );
   }),
-  encodedCommand(
+  aclCommand(
     aclWrites.setBindingRules,
     (scope, index, request) =>
       upsertAll(scope, aclBindingRules, {
@@ -337,30 +366,36 @@ export const aclCommands: readonly AnyCommand[] = [
         rows: request.children("BindingRules", AclBindingRule),
         isLocal: () => true,
         admit: (rule) => bindingRuleProblem(scope, rule) ?? rule,
+        record: recordBindingRule,
       }) ?? index,
   ),
-  encodedCommand(aclWrites.setAuthMethods, (scope, index, request) =>
+  aclCommand(aclWrites.setAuthMethods, (scope, index, request) =>
     upsertAll(scope, aclAuthMethods, {
       index,
       rows: request.children("AuthMethods", AclAuthMethod),
       isLocal: () => true,
       admit: (method) => authMethodProblem(method) ?? method,
+      record: recordAuthMethod,
     }),
   ),
-  encodedCommand(aclWrites.deleteTokens, (scope, index, request) =>
+  aclCommand(aclWrites.deleteTokens, (scope, index, request) =>
     deleteTokens(scope, index, request.get("TokenIDs") ?? []),
   ),
-  encodedCommand(aclWrites.deletePolicies, (scope, index, request) =>
-    deleteAll(scope, aclPolicies, [index, request.get("PolicyIDs")]),
+  aclCommand(aclWrites.deletePolicies, (scope, index, request) =>
+    deleteAll(scope, aclPolicies, [
+      index,
+      request.get("PolicyIDs"),
+      policyRecorder(request.get("RuleChanges")),
+    ]),
   ),
-  encodedCommand(aclWrites.deleteRoles, (scope, index, request) =>
-    deleteAll(scope, aclRoles, [index, request.get("RoleIDs")]),
+  aclCommand(aclWrites.deleteRoles, (scope, index, request) =>
+    deleteAll(scope, aclRoles, [index, request.get("RoleIDs"), recordRole]),
   ),
-  encodedCommand(aclWrites.deleteBindingRules, (scope, index, request) =>
-    deleteAll(scope, aclBindingRules, [index, request.get("BindingRuleIDs")]),
+  aclCommand(aclWrites.deleteBindingRules, (scope, index, request) =>
+    deleteAll(scope, aclBindingRules, [index, request.get("BindingRuleIDs"), recordBindingRule]),
   ),
   {
-    ...encodedCommand(aclWrites.deleteAuthMethods, function* (scope, index, request) {
+    ...aclCommand(aclWrites.deleteAuthMethods, function* (scope, index, request) {
       for (const name of request.get("AuthMethodNames") ?? []) {
         yield* deleteAuthMethod(scope, index, name.toLowerCase());
       }

@@ -11,6 +11,8 @@ import { InstantConsensus } from "../../server/testing/kit.ts";
 import { propose } from "../propose.ts";
 import { stateMachine } from "../state-machine.ts";
 import { invitationCommand } from "./command.ts";
+import { tokenChanges } from "../../state/activity/acl-log.ts";
+import { AclToken } from "../../wire/structs/acl.ts";
 
 function open() {
   const store = new StateStore();
@@ -21,6 +23,7 @@ function open() {
     );
   return {
     store,
+    apply,
     create: (ID: string, Node = "") =>
       apply({ Op: "create", Invitation: StoredInvitation.make({ ID, Node, Uses: 1 }) }),
     use: (Node: string, AgentAccessorID = "first") =>
@@ -45,4 +48,19 @@ test("a use is checked again when it applies, and a repeat changes nothing", asy
   expect(await use("db")).toContain("used up");
   expect(invitations.all(store)).toMatchObject([{ Used: 1 }]);
   expect(invitationUses.all(store)).toMatchObject([{ AgentAccessorID: "first" }]);
+});
+
+test.each([
+  ["invitation", [{ Operation: "create", ID: "agent", Stamp: { AccessorID: "inviter" } }]],
+  ["", []],
+])("a use with the cause '%s' lists its tokens only if the leader asks for it", async (Cause, entries) => {
+  const { store, create, apply } = open();
+  await create("a");
+  await apply({
+    Op: "use",
+    Use: InvitationUse.make({ InvitationID: "a", Node: "web" }),
+    Tokens: [AclToken.make({ AccessorID: "agent", SecretID: "secret" })],
+    Stamp: { Time: 1, AccessorID: "inviter", Cause },
+  });
+  expect(tokenChanges.read(store).toArray()).toMatchObject(entries);
 });

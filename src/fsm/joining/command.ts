@@ -24,6 +24,7 @@ import { encodeMsgpack } from "../../wire/schema/codec.ts";
 import { Encoded } from "../../wire/schema/encoded.ts";
 import { AclToken } from "../../wire/structs/acl.ts";
 import { commandType, notUnderstood, type Command } from "../command.ts";
+import { recordToken } from "../../state/activity/acl-record.ts";
 
 export const invitationCommand: Command<InvitationCommand, Refusal | undefined | typeof notUnderstood> = {
   type: commandType.invitation,
@@ -66,10 +67,9 @@ function spend(
   invitations.put(scope, index, { ...invitation, Used: invitation.Used + 1 });
   invitationUses.put(scope, index, Use);
   for (const token of Tokens ?? []) {
-    upsertEncoded(scope, aclTokens.table, {
-      row: new Encoded(AclToken, encodeMsgpack(AclToken, token)),
-      index,
-    });
+    const row = new Encoded(AclToken, encodeMsgpack(AclToken, token));
+    const change = upsertEncoded(scope, aclTokens.table, { row, index });
+    if (Stamp.Cause === "invitation") scope.withStamp({ stamp: Stamp }, () => recordToken(scope, change));
   }
 
   recordJoin(scope, Use.Node, {

@@ -1,5 +1,5 @@
 /**
- * Snapshot records of the key and health histories, the activity log, lock delays, receipts and sequence marks.
+ * Snapshot records of the key and health histories, the activity logs, lock delays, receipts and sequence marks.
  *
  * Consul refuses a snapshot with an unknown record type. The histories therefore travel as unknown fields of record 29,
  * the state of chunked commands, which Consul accepts any number of times.
@@ -22,10 +22,11 @@ import { ownedValue, kvHistoryLog } from "../../state/kv/tables.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { healthHistoryLog, recordingMode } from "../../state/catalog/health-history.ts";
 import { activityLog } from "../../state/activity/log.ts";
-import { ActivityRecord } from "../../wire/structs/activity/records.ts";
+import { AclChangeRecord, ActivityRecord } from "../../wire/structs/activity/records.ts";
 import { recordLockDelay, recordedLockDelays } from "../../state/locks/lock-delays.ts";
 import { LockDelayRecord } from "../../wire/sessions/structs.ts";
 import { sequenceMarks } from "../../state/kv/sequence-marks.ts";
+import { aclLogs, aclObjectChanges, bytesOfAclChange, tokenChanges } from "../../state/activity/acl-log.ts";
 
 /** Snapshot record 29. Consul reads its own `ChunkMap` from it and ignores these fields. */
 const ChunkingRecord = struct("ChunkingRecord", {
@@ -37,6 +38,7 @@ const ChunkingRecord = struct("ChunkingRecord", {
   Receipts: field(list(Receipt), { omitEmptyWire: true }),
   Sequences: field(list(SequenceMark), { omitEmptyWire: true }),
   Activity: field(ptr(ActivityRecord), { omitEmptyWire: true }),
+  AclActivity: field(ptr(AclChangeRecord), { omitEmptyWire: true }),
 });
 type ChunkingRecord = Infer<typeof ChunkingRecord>;
 
@@ -131,6 +133,16 @@ function* activityRecords(view: Scope): Iterable<SnapshotRecord> {
   }
 }
 
+function* aclActivityRecords(view: Scope): Iterable<SnapshotRecord> {
+  for (const cell of aclLogs) {
+    const log = cell.read(view);
+    const head = { IsOfTokens: cell === tokenChanges, CompactAtBytes: log.compactAtBytes };
+    for (const Entries of runsOf(log.toArray(), bytesOfAclChange)) {
+      if (Entries.length > 0) yield recordOf("acl-activity", { AclActivity: { ...head, Entries } });
+    }
+  }
+}
+
 function* lockDelayRecords(view: Scope): Iterable<SnapshotRecord> {
   for (const LockDelays of runsOf(recordedLockDelays(view), ({ Key }) => Key.length)) {
     if (LockDelays.length > 0) yield recordOf("lock-delays", { LockDelays });
@@ -150,7 +162,7 @@ function* sequenceRecords(view: Scope): Iterable<SnapshotRecord> {
 }
 
 function restore(scope: Scope, record: ChunkingRecord): void {
-  const { KeyJournal, LockDelays, Receipts, Sequences, Activity } = record;
+  const { KeyJournal, LockDelays, Receipts, Sequences, Activity, AclActivity } = record;
   if (KeyJournal !== null) {
     const history = kvHistoryLog.write(scope);
     history.timeMs = KeyJournal.Time;
@@ -172,6 +184,12 @@ function restore(scope: Scope, record: ChunkingRecord): void {
     log.compactAtBytes = Activity.CompactAtBytes;
     for (const entry of Activity.Entries ?? []) log.restore(entry);
   }
+
+  if (AclActivity !== null) {
+    const log = (AclActivity.IsOfTokens ? tokenChanges : aclObjectChanges).write(scope);
+    log.compactAtBytes = AclActivity.CompactAtBytes;
+    for (const entry of AclActivity.Entries ?? []) log.restore(entry);
+  }
 }
 
 export const historyPart: SnapshotPart = {
@@ -179,6 +197,7 @@ export const historyPart: SnapshotPart = {
     yield* keyRecords(view);
     yield* healthRecords(view);
     yield* activityRecords(view);
+    yield* aclActivityRecords(view);
     yield* lockDelayRecords(view);
     yield* receiptRecords(view);
     yield* sequenceRecords(view);

@@ -118,6 +118,6 @@ test("seeded terms give the recorded log entries and messages", async () => {
     239 stop
     123 warn: Configuring a non-UUID management token is deprecated
     14 warn: closed the ACL bootstrap, because this datacenter's ACLs come from another
-    e37697c591d2f970"
+    12d04d696afef0d9"
   `);
 });

@@ -22,6 +22,7 @@ import { closeReplicatedBootstrap } from "./replication/promotion.ts";
 import type { AclReplicator } from "./replication/replicator.ts";
 import { TokenReaper } from "./token-reaper.ts";
 import { isInUse } from "./token-writer.ts";
+import { aclStamp } from "../change-stamp.ts";
 
 export interface AclMaintenanceDeps {
   readonly context: RootContext;
@@ -47,10 +48,11 @@ const initialToken: RequiredRow = ({ context, log, initialManagement }) => {
 
   const AccessorID = freshId(context, (id) => isInUse(store, id));
   const Token = managementToken(context, { AccessorID, SecretID, Description: "Initial Management Token" });
+  const Stamp = aclStamp(context);
   const write =
     store.maxIndex(bootstrapIndex) === 0
-      ? proposeAcl(consensus, aclWrites.bootstrap, { Token })
-      : proposeAcl(consensus, aclWrites.setTokens, { Tokens: [Token] });
+      ? proposeAcl(consensus, aclWrites.bootstrap, { Token, Stamp })
+      : proposeAcl(consensus, aclWrites.setTokens, { Tokens: [Token], Stamp });
   return { write, name: "token from configuration", fields: { description: Token.Description } };
 };
 

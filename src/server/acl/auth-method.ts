@@ -15,7 +15,7 @@ import * as methods from "../../wire/rpc/acl-methods.ts";
 import { PermissionDeniedError, RpcError } from "../../wire/rpc/method.ts";
 import type { AclAuthMethod, AclAuthMethodListStub } from "../../wire/structs/acl.ts";
 import { blockingRead, withIndex } from "../blocking.ts";
-import { endpoint, type AnyEndpoint, type ServerContext, type ScopedContext } from "../context.ts";
+import { endpoint, type AnyEndpoint, type Caller, type ServerContext } from "../context.ts";
 import { concatLists } from "../namespaces/wildcard.ts";
 import { unlessRefused } from "../refused.ts";
 import { aclNotFound, isPrimary, timed } from "./common.ts";
@@ -24,6 +24,7 @@ import type { MethodValidators } from "./login-methods.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { checkRowSize } from "../namespaces/row-limits.ts";
 import { features } from "../../wire/gossip/features.ts";
+import { aclStamp } from "../change-stamp.ts";
 
 /** Minimum `MaxTokenTTL`. */
 const ttlNsMin = 60 * secondNs;
@@ -63,10 +64,11 @@ function stubOf(method: AclAuthMethod): AclAuthMethodListStub {
 }
 
 async function set(
-  { server, scope }: ScopedContext,
+  { server, caller }: { readonly server: ServerContext; readonly caller: Caller },
   known: MethodValidators,
   given: AclAuthMethod,
 ): Promise<AclAuthMethod> {
+  const { scope } = caller;
   if (given.Name === "") throw refused("no Name is set");
   if (!isAuthMethodName(given.Name)) {
     throw refused("invalid Name. Only alphanumeric characters, '-' and '_' are allowed");
@@ -105,7 +107,10 @@ async function set(
     throw error;
   }
 
-  const refusal = await proposeAcl(server.consensus, aclWrites.setAuthMethods, { AuthMethods: [method] });
+  const refusal = await proposeAcl(server.consensus, aclWrites.setAuthMethods, {
+    AuthMethods: [method],
+    Stamp: aclStamp(server, { caller }),
+  });
   unlessRefused(refusal, "Failed to apply auth method upsert request: ");
   return aclAuthMethods.get(scope, method.Name) ?? method;
 }
@@ -138,9 +143,7 @@ export function authMethodEndpoints(known: MethodValidators): readonly AnyEndpoi
       method: methods.aclAuthMethodSet,
       validate: requireLogins,
       handle: (server, { AuthMethod }, caller) => {
-        return timed(server, "authmethod.upsert", () =>
-          set({ server, scope: caller.scope }, known, AuthMethod),
-        );
+        return timed(server, "authmethod.upsert", () => set({ server, caller }, known, AuthMethod));
       },
     }),
     endpoint({
@@ -154,7 +157,7 @@ export function authMethodEndpoints(known: MethodValidators): readonly AnyEndpoi
         }
 
         await timed(server, "authmethod.delete", async () => {
-          const body = { AuthMethodNames: [name] };
+          const body = { AuthMethodNames: [name], Stamp: aclStamp(server, { caller }) };
           const refusal = await proposeAcl(server.consensus, aclWrites.deleteAuthMethods, body);
           unlessRefused(refusal, "Failed to apply auth method delete request: ");
         });

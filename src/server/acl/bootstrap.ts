@@ -29,6 +29,7 @@ import type { Log } from "../../lib/log.ts";
 import type { StateStore } from "../../state/store/store.ts";
 import { WatchSet } from "../../state/store/watch.ts";
 import type { Scope } from "../../state/store/scope.ts";
+import { aclStamp } from "../change-stamp.ts";
 
 /** Builds a token with the global-management policy. */
 export function managementToken(
@@ -59,7 +60,9 @@ const bootstrap = endpoint({
       SecretID,
       Description: "Bootstrap Token (Global Management)",
     });
-    unlessRefused(await proposeAcl(consensus, aclWrites.bootstrap, { Token, ResetIndex }));
+    unlessRefused(
+      await proposeAcl(consensus, aclWrites.bootstrap, { Token, ResetIndex, Stamp: aclStamp(server) }),
+    );
     log.info("ACL bootstrap completed");
     return withTokenLinkNames(scope, aclTokens.get(scope, Token.AccessorID) ?? Token);
   },

@@ -154,7 +154,7 @@ const logout = endpoint({
     if (!token.Local && !isPrimary(server)) {
       const forward = (): Promise<boolean> => callPrimary({ server, caller }, aclLogout, request);
       if (!isForeign(caller.scope, "tokens", token.AccessorID)) return forward();
-      await revokeForeignToken(server, token.AccessorID, forward);
+      await revokeForeignToken(server, token.AccessorID, { caller, forward });
       return true;
     }
     await timed(server, "logout", async () => {

@@ -11,6 +11,7 @@ import type { Log } from "../../lib/log.ts";
 import { WatchSet } from "../../state/store/watch.ts";
 import type { AclToken } from "../../wire/structs/acl.ts";
 import type { RootContext } from "../context.ts";
+import { aclStamp } from "../change-stamp.ts";
 
 /** Maximum timer delay, since the wall clock may be adjusted. */
 const recheckMs = 60_000;
@@ -20,7 +21,7 @@ const pauseMs = 1000;
 const batchMax = 4096;
 
 export interface TokenReaperOptions {
-  readonly context: Pick<RootContext, "clock" | "consensus" | "store">;
+  readonly context: Pick<RootContext, "clock" | "consensus" | "expiryClock" | "store">;
   readonly log: Log;
   /** The `Local` values that this datacenter reaps: local tokens only, or all. */
   readonly localities: readonly boolean[];
@@ -74,9 +75,11 @@ export class TokenReaper {
     this.#timer = endMs === Infinity ? undefined : clock.after(delayMs, () => void this.#reap(generation));
   }
 
-  #ending(isLocal: boolean, max: number): readonly AclToken[] {
+  /** Returns the tokens that expire first. With `nowMs`, only those that have expired. */
+  #ending(isLocal: boolean, max: number, nowMs = Infinity): readonly AclToken[] {
     const found: AclToken[] = [];
     for (const token of tokensByExpiry(this.#options.context.store, isLocal)) {
+      if (!isExpired(token, nowMs)) break;
       found.push(token);
       if (found.length === max) break;
     }
@@ -89,15 +92,14 @@ export class TokenReaper {
     this.#isBusy = true;
     let pause = 0;
     for (const isLocal of localities) {
-      const TokenIDs = this.#ending(isLocal, batchMax)
-        .filter((token) => isExpired(token, nowMs))
-        .map(({ AccessorID }) => AccessorID);
+      const TokenIDs = this.#ending(isLocal, batchMax, nowMs).map(({ AccessorID }) => AccessorID);
       if (TokenIDs.length === 0) continue;
       pause = pauseMs;
       const locality = isLocal ? "local" : "global";
       log.info("deleting expired ACL tokens", { amount: TokenIDs.length, locality });
       try {
-        await proposeAcl(context.consensus, aclWrites.deleteTokens, { TokenIDs });
+        const Stamp = aclStamp(context, { cause: "expired" });
+        await proposeAcl(context.consensus, aclWrites.deleteTokens, { TokenIDs, Stamp });
       } catch (error) {
         if (generation === this.#generation) {
           log.error(`error reaping expired ${locality} ACL tokens`, { error: messageOf(error) });

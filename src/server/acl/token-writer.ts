@@ -19,8 +19,9 @@ import { checkGrantsFit, storedNodeIdentities, storedServiceIdentities } from ".
 import { linkedRows, resolveLinks, withTokenLinkNames } from "./links.ts";
 import { normalizeTemplatedPolicies } from "./templated-policies.ts";
 import { draftToken, type TokenWrite } from "./token-rules/token-rules.ts";
+import { aclStamp, type Origin } from "../change-stamp.ts";
 
-export interface TokenOrigin {
+export interface TokenOrigin extends Pick<Origin, "caller"> {
   /** Set for a login: linked roles may be missing, but the token must grant something. */
   readonly isLogin?: boolean;
   /** Set for a clone: the token that it copies. */
@@ -30,15 +31,20 @@ export interface TokenOrigin {
 /** Updates of one token wait for each other, so only a writer outside the API makes one fail twice. */
 const attemptsMax = 10;
 
-type TokenRequest = Pick<TokenWrite, "kind" | "given" | "previous" | "removesName">;
+type TokenRequest = Pick<TokenWrite, "kind" | "given" | "previous" | "removesName"> & Pick<Origin, "caller">;
 
 /** Creates a token, generating missing IDs. Rejects with Consul's error messages. */
 export async function createToken(
   context: ScopedContext,
   given: AclToken,
-  { isLogin = false, original }: TokenOrigin = {},
+  { isLogin = false, original, caller }: TokenOrigin = {},
 ): Promise<AclToken> {
-  const token = await execute(context, { kind: isLogin ? "login" : "create", given, previous: original });
+  const token = await execute(context, {
+    kind: isLogin ? "login" : "create",
+    given,
+    previous: original,
+    caller,
+  });
   const stored = aclTokens.get(context.scope, token.AccessorID);
   if (stored === undefined) throw new RpcError("Failed to retrieve token after insertion");
   return withTokenLinkNames(context.scope, stored);
@@ -53,11 +59,11 @@ export async function createToken(
 export async function updateToken(
   context: ScopedContext,
   given: AclToken,
-  { removesName = false } = {},
+  { removesName = false, caller }: Pick<TokenRequest, "removesName" | "caller"> = {},
 ): Promise<AclToken> {
   const read = (): AclToken | undefined => aclTokens.get(context.scope, given.AccessorID);
   for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
-    const { Hash } = await execute(context, { kind: "update", given, previous: read(), removesName });
+    const { Hash } = await execute(context, { kind: "update", given, previous: read(), removesName, caller });
     const stored = read();
     if (stored !== undefined && isSameValue(stored.Hash, Hash)) {
       return withTokenLinkNames(context.scope, stored);
@@ -74,7 +80,7 @@ export function isInUse(scope: Scope, id: string): boolean {
 /** Returns the token as proposed. */
 async function execute(
   { server, scope }: ScopedContext,
-  { kind, given, previous, removesName }: TokenRequest,
+  { kind, given, previous, removesName, caller }: TokenRequest,
 ): Promise<AclToken> {
   const isTaken = (id: string): boolean => isInUse(scope, id);
   const draft = draftToken({
@@ -96,6 +102,7 @@ async function execute(
     CAS: ModifyIndex > 0,
     AllowMissingLinks: kind === "login",
     ProhibitUnprivileged: kind === "login",
+    Stamp: aclStamp(server, kind === "login" ? { cause: "login" } : { caller }),
   });
   unlessRefused(refusal, "Failed to apply token write request: ");
   return token;

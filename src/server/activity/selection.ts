@@ -32,7 +32,7 @@ export async function selectActivity(
   const kinds = wanted.filter((kind) => aclFilter.keeps(kind, mayReadKind));
   const { meta } = await blockingRead({ server, caller }, request, (scope) => {
     watchActivity(scope, kinds);
-    return { index: activityIndex(scope), value: undefined };
+    return { index: activityIndex(scope, kinds), value: undefined };
   });
   // Built once, however often a blocking query wakes.
   const { authorizer } = caller;
@@ -83,11 +83,17 @@ function matches({ wanted, excluded }: Search, event: Activity): boolean {
   if (wanted.length + excluded.length === 0) return true;
   const { Name, Operation, Node, ServiceName, ServiceID, CheckID, ConfigKind, Author, Output } = event;
   const text =
-    `${Name} ${Operation} ${Node} ${ServiceName} ${ServiceID} ${CheckID} ${ConfigKind} ${Author} ${Output}`.toLowerCase();
+    `${Name} ${Operation} ${Node} ${ServiceName} ${ServiceID} ${CheckID} ${ConfigKind} ${Author} ${Output}${grantsText(event)}`.toLowerCase();
+  const startsId = (word: string): boolean =>
+    event.AccessorID.toLowerCase().startsWith(word) || event.ID.toLowerCase().startsWith(word);
   const has = (word: string): boolean =>
-    text.includes(word) ||
-    (word.length >= accessorPrefixMin && event.AccessorID.toLowerCase().startsWith(word));
+    text.includes(word) || (word.length >= accessorPrefixMin && startsId(word));
   return wanted.every(has) && !excluded.some(has);
+}
+
+function grantsText({ ACLKind, Before, After }: Activity): string {
+  if (ACLKind === "") return "";
+  return ` ${ACLKind} ${[...(Before ?? []), ...(After ?? [])].map(({ Value }) => Value).join(" ")}`;
 }
 
 function isUnnamedSequenceKey({ wanted }: Search, { Kind, Name }: Activity): boolean {

@@ -7,8 +7,12 @@ export function maySeeAuthor(reader: Authorizer, { privateTo }: Pick<Author, "pr
   return privateTo === undefined || probing(reader).in(privateTo).may("acl:read");
 }
 
-/** Returns "" if the token is gone, or the reader may not see its label. */
-export function shownAuthor(scope: Scope, accessorId: string, reader: Authorizer): string {
-  const author = authorOf(scope, accessorId);
+/** Returns "" if the token is unknown, or the reader may not see its label. */
+export function shownAuthor(
+  scope: Scope,
+  { AccessorID, Index }: { readonly AccessorID: string; readonly Index: number },
+  reader: Authorizer,
+): string {
+  const author = authorOf(scope, AccessorID, Index);
   return maySeeAuthor(reader, author) ? author.label : "";
 }

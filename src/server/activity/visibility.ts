@@ -7,7 +7,7 @@ import { emptyEntry, isConfigKind } from "../../wire/structs/config/entry.ts";
 import { mayRead } from "../mesh/config/entry-authorization.ts";
 import { mayReadCheck } from "../catalog/visible-rows.ts";
 import { permits } from "../../acl/declared-checks.ts";
-import { keyRead } from "../../wire/acl/row-checks.ts";
+import { aclRead, keyRead } from "../../wire/acl/row-checks.ts";
 import { maySeeAuthor } from "./shown-author.ts";
 
 /** Returns the event itself, or a copy without an author that the reader may not see. */
@@ -16,11 +16,15 @@ export function withVisibleAuthor(authorizer: Authorizer, event: Activity): Acti
 }
 
 export function mayReadActivity(authorizer: Authorizer, event: Activity): boolean {
+  if (event.Kind === "acl") return mayReadAcls(authorizer);
   if (event.Kind === "key") return mayListKey(authorizer, event.subject);
   return event.Kind === "health" ? mayReadCheck(authorizer, event) : mayReadEntry(authorizer, event);
 }
 
-/** Applies the rules of `mayReadActivity` to stored changes. Returns `undefined` if all are readable. */
+/**
+ * Applies the rules of `mayReadActivity` to stored changes of the kinds that pass `mayReadKind`. Returns `undefined` if
+ * all are readable.
+ */
 export function visibilityOf(authorizer: Authorizer): ActivityVisibility | undefined {
   if (authorizer.isUnlimited) return undefined;
   return {
@@ -28,6 +32,10 @@ export function visibilityOf(authorizer: Authorizer): ActivityVisibility | undef
     transition: (transition) => mayReadCheck(authorizer, transition),
     entry: (entry) => mayReadEntry(authorizer, entry),
   };
+}
+
+function mayReadAcls(authorizer: Authorizer): boolean {
+  return permits(authorizer, aclRead, "");
 }
 
 function mayListKey(authorizer: Authorizer, key: string): boolean {
@@ -49,6 +57,7 @@ function mayReadEntry(
 
 /** Returns false if no event of the kind can be readable, so that its history need not be scanned. */
 export function mayReadKind(authorizer: Authorizer, kind: string): boolean {
+  if (kind === "acl") return mayReadAcls(authorizer);
   return kind === "config" || authorizer.maySome(kind === "key" ? "key:read" : "node:read");
 }
 
@@ -58,6 +67,7 @@ export function mayReadKind(authorizer: Authorizer, kind: string): boolean {
  */
 export function mayReadWholeKind(authorizer: Authorizer, kind: string): boolean {
   const mayAll = (permission: Permission): boolean => authorizer.mayAll(permission, "");
+  if (kind === "acl") return mayReadAcls(authorizer);
   if (kind === "key") return mayAll("key:read") && mayAll("key:list");
   if (kind === "config") {
     return mayAll("service:read") && mayAll("intention:read") && authorizer.may("mesh:read");

@@ -29,7 +29,7 @@ export async function removeEphemeralMachines(context: RootContext): Promise<voi
     .filter(({ node, createdMs }) => nowMs - Math.max(sinceMs(node), createdMs) >= absenceMs)
     .slice(0, revokedMax);
 
-  await revokeTokens(context, due);
+  await revokeTokens(context, due, { cause: "expired" });
   await syncMarkers(
     context,
     prefix,

@@ -34,7 +34,7 @@ import { AclTemplatedPolicy, AclToken } from "../../wire/structs/acl.ts";
 import { freshId, isPrimary, isUuid } from "../acl/common.ts";
 import { normalizeTemplatedPolicies } from "../acl/templated-policies.ts";
 import { isInUse } from "../acl/token-writer.ts";
-import { changeStamp } from "../change-stamp.ts";
+import { aclStamp, changeStamp } from "../change-stamp.ts";
 import { endpoint, type AnyEndpoint, type ScopedContext, type ServerContext } from "../context.ts";
 import { hashSecret } from "./secrets.ts";
 import { endedReservation } from "./reservations.ts";
@@ -209,7 +209,7 @@ async function spend(
     Use: { ...attempt, AgentAccessorID: agent.AccessorID, DNSAccessorID: dns.AccessorID },
     Tokens: [agent, dns],
     Replaces,
-    Stamp: { ...changeStamp(server), AccessorID },
+    Stamp: { ...(aclStamp(server, { cause: "invitation" }) ?? changeStamp(server)), AccessorID },
   });
   const outcome = await propose(server.consensus, invitationCommand, command);
   if (outcome instanceof Refusal) throw joinRefusal(outcome.text);

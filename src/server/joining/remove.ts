@@ -67,7 +67,7 @@ export const removeEndpoint: AnyEndpoint = endpoint({
     const name = foldName(Node);
 
     const Stamp = changeStamp(server, { caller });
-    const RevokedTokens = await revokeTokens(server, tokensOfMachine({ server, scope }, name));
+    const RevokedTokens = await revokeTokens(server, tokensOfMachine({ server, scope }, name), { caller });
     const RemainingTokens = await clock.slicer.run(findTokensWithIdentity({ server, scope }, name));
 
     const members = pool.members().filter((one) => foldName(one.name) === name);

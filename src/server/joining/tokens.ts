@@ -9,6 +9,7 @@ import type { ScopedContext, ServerContext, ServerSettings } from "../context.ts
 import { unlessRefused } from "../refused.ts";
 import { msOfExact } from "../../wire/schema/time.ts";
 import { globalManagement } from "../../acl/rules/built-in.ts";
+import { aclStamp, type Origin } from "../change-stamp.ts";
 
 export interface MachineToken extends MachineLabel {
   readonly token: AclToken;
@@ -44,11 +45,15 @@ export function listMachineTokens(scope: Scope, settings: ServerSettings): Slice
 export async function revokeTokens(
   server: ServerContext,
   tokens: readonly MachineToken[],
+  origin: Origin = {},
 ): Promise<string[]> {
   const TokenIDs = tokens.map(({ token }) => token.AccessorID);
   if (TokenIDs.length > 0) {
     unlessRefused(
-      await proposeAcl(server.consensus, aclWrites.deleteTokens, { TokenIDs }),
+      await proposeAcl(server.consensus, aclWrites.deleteTokens, {
+        TokenIDs,
+        Stamp: aclStamp(server, origin),
+      }),
       "Failed to revoke tokens: ",
     );
   }

@@ -51,11 +51,12 @@ function recordingOf({ server, scope }: ScopedContext, key: string): string {
   return server.consensus.gate.findOlder(features.bareChanges) === undefined ? "changes" : "mixed-cluster";
 }
 
-function withAuthor<Change extends { readonly AccessorID: string }>(
+function withAuthor<Change extends { readonly AccessorID: string; readonly Version: number }>(
   { scope, authorizer }: Caller,
   change: Change,
 ): Change {
-  return { ...change, Author: shownAuthor(scope, change.AccessorID, authorizer) };
+  const { AccessorID, Version: Index } = change;
+  return { ...change, Author: shownAuthor(scope, { AccessorID, Index }, authorizer) };
 }
 
 async function versions(

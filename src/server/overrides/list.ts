@@ -96,6 +96,6 @@ function* listRecords(
 
 export function shownOverride(scope: Scope, record: StoredOverride, reader: Authorizer): Override {
   const show = (one: StoredSetting | null): OverrideSetting | null =>
-    one && { ...one, Author: shownAuthor(scope, one.AccessorID, reader) };
+    one && { ...one, Author: shownAuthor(scope, { ...one, Index: record.ModifyIndex }, reader) };
   return scope.own<Override>({ ...record, Drain: show(record.Drain), Weight: show(record.Weight) });
 }

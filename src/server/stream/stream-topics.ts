@@ -8,6 +8,7 @@ import type { Permission } from "../../wire/acl/permission.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import { quoteJson } from "../../wire/schema/json-text.ts";
 import { streamOverlapMax, streamTopicsMax } from "../../domain/watches/stream-limits.ts";
+import { activityKinds } from "../../domain/activity-kinds.ts";
 
 /** Topics without an argument. */
 const words = ["catalog", "services", "nodes", "sessions", "locks", "config", "activity"] as const;
@@ -74,7 +75,8 @@ const neededPermissions: Readonly<Record<Topic["kind"], Permission | undefined>>
 };
 
 /** A caller with none of these does not make the server scan its histories. */
-const activityPermissions = ["key:read", "node:read", "service:read", "mesh:read"] as const;
+const activityPermissions = ["key:read", "node:read", "service:read", "mesh:read", "acl:read"] as const;
+const kindsWithoutAcl = activityKinds.filter((kind) => kind !== "acl");
 
 /** Returns the topics that may have readable rows. Throws `PermissionDeniedError` if a prefix may not be listed. */
 export function authorizeTopics(
@@ -82,12 +84,17 @@ export function authorizeTopics(
   topics: readonly NamedTopic[],
 ): readonly NamedTopic[] {
   if (authorizer.isUnlimited) return topics;
-  return topics.filter(({ topic }) => {
+  const readable = topics.filter(({ topic }) => {
     if ("prefix" in topic) requirePermission(authorizer, "key:list", topic.prefix);
     if (topic.kind === "activity") return activityPermissions.some((one) => probing(authorizer).maySome(one));
     const permission = neededPermissions[topic.kind];
     return permission === undefined || authorizer.maySome(permission);
   });
+  return readable.map((named) =>
+    named.topic.kind !== "activity" || probing(authorizer).may("acl:read")
+      ? named
+      : { ...named, topic: { kind: "activity", watchedKinds: kindsWithoutAcl } },
+  );
 }
 
 function parseTopic(text: ByteString): Topic {

@@ -3,27 +3,45 @@ import { aclTokens } from "./tables.ts";
 import { mirrorOfAccessor } from "../../domain/mirrors.ts";
 import type { AclToken } from "../../wire/structs/acl.ts";
 import { namespaceOf } from "../../domain/namespaces.ts";
+import { tokenChanges } from "../activity/acl-log.ts";
 
 export interface Author {
-  /** "" if the token is gone. */
+  /** "" if the token is gone, and the timeline no longer has its last entry. */
   readonly label: string;
   /** The token's namespace, if the label is its description or identity rather than its name. */
   readonly privateTo: string | undefined;
+  /** Set for an existing token, which is also the author of its accessor ID's changes from this index on. */
+  readonly sinceIndex?: number;
 }
 
 /**
- * Names the mirror or token that made a change. Tokens of other teams have no name, since their administrators
- * could reuse a deleted one's accessor ID.
+ * Names the mirror or token that made the change at an index. Tokens of other teams have no name, since their
+ * administrators could reuse a deleted one's accessor ID.
  */
-export function authorOf(scope: Scope, accessorId: string): Author {
+export function authorOf(scope: Scope, accessorId: string, index: number): Author {
   const mirror = mirrorOfAccessor(accessorId);
   if (mirror !== undefined) return { label: `mirror ${mirror}`, privateTo: undefined };
-  const token =
-    accessorId === ""
-      ? undefined
-      : (aclTokens.get(scope.cluster, accessorId) ?? aclTokens.get(scope, accessorId));
-  if (token === undefined) return { label: "", privateTo: undefined };
-  return { label: labelOfToken(token), privateTo: token.Name === "" ? namespaceOf(token) : undefined };
+  return (accessorId === "" ? undefined : tokenAuthor(scope, accessorId, index)) ?? noAuthor;
+}
+
+const noAuthor: Author = { label: "", privateTo: undefined };
+
+function tokenAuthor(scope: Scope, accessorId: string, index: number): Author | undefined {
+  const token = aclTokens.get(scope.cluster, accessorId) ?? aclTokens.get(scope, accessorId);
+  const live = token && {
+    label: labelOfToken(token),
+    privateTo: token.Name === "" ? namespaceOf(token) : undefined,
+    sinceIndex: token.CreateIndex,
+  };
+  if (token !== undefined && token.CreateIndex <= index) return live;
+
+  for (const owner of [scope.cluster, scope]) {
+    const entry = tokenChanges.read(owner.unwatched("a deletion keeps the name")).tokenAt(accessorId, index);
+    if (entry === undefined) continue;
+    return { label: entry.Name, privateTo: entry.IsLabel ? owner.namespace : undefined };
+  }
+  // A secondary datacenter accepts a token before it has replicated it.
+  return live;
 }
 
 /** Returns a token's name, its description or its first identity; "" if it has none of them. */

@@ -1,7 +1,7 @@
-/** Joins the key history, the health history and the activity log into one list of events. */
+/** Joins the key history, the health history, the activity log and the ACL logs into one list of events. */
 import { displayText, type ByteString } from "../../lib/bytes/byte-string.ts";
 import type { ActivityEvent } from "../../wire/structs/activity/reads.ts";
-import type { ActivityEntry } from "../../wire/structs/activity/records.ts";
+import type { AclChange, ActivityEntry } from "../../wire/structs/activity/records.ts";
 import type { HealthTransition } from "../../wire/structs/health-history.ts";
 import type { ChangeStamp } from "../../wire/kv/structs.ts";
 import { authorOf, type Author } from "../acl/author.ts";
@@ -14,9 +14,9 @@ import { activityLog, sharedActivityIndex } from "./log.ts";
 import { mergeNewestFirst, scanLog } from "./scan.ts";
 import type { SlicedItems } from "../../lib/async/sliced-work.ts";
 import type { KeyChange } from "../../wire/kv/history.ts";
-import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { isOverrideOp } from "../../wire/overrides/structs.ts";
 import { removalReason } from "../../domain/removal-causes.ts";
+import { aclActivityIndex, aclLogs } from "./acl-log.ts";
 
 /** An event with the exact name of its subject: the bytes of a key, or an ID. */
 export interface Activity extends ActivityEvent {
@@ -65,6 +65,13 @@ export function activityOf(recording: Scope, range: ActivityRange): SlicedItems<
     entriesOf(scope, kinds),
     ...(kinds.includes("health") ? [healthEvents(scope, range)] : []),
     ...(kinds.includes("key") ? [keyEvents(scope, range, author)] : []),
+    ...(kinds.includes("acl") ? aclLogs : []).map((log) =>
+      scanLog(log.read(scope).clone(), {
+        ...range,
+        timeOf: ({ Stamp }) => Stamp.Time,
+        select: (entry) => aclEvent(entry, scope.namespace, author),
+      }),
+    ),
   ]);
 }
 
@@ -73,14 +80,16 @@ export function watchActivity(scope: Scope, kinds: readonly string[]): void {
   activityLog.read(scope);
   activityLog.read(scope.partition);
   if (kinds.includes("health")) healthHistoryLog.read(scope);
+  if (kinds.includes("acl")) for (const log of aclLogs) log.read(scope);
   if (!kinds.includes("key")) return;
   readKeyHistory(scope);
   scope.dependOnPrefix("");
 }
 
 /** Returns the query index of `activityOf`. */
-export function activityIndex(scope: Scope): number {
+export function activityIndex(scope: Scope, kinds: readonly string[]): number {
   return Math.max(
+    kinds.includes("acl") ? aclActivityIndex(scope) : 0,
     activityLog.read(scope).last?.Index ?? 0,
     scope.maxIndex(sharedActivityIndex),
     transitionsIndex(scope, { service: "", node: "" }),
@@ -94,12 +103,18 @@ export function cursorOf({ Index, Kind, Node, subject, Operation }: Activity): s
   return `${Index}/${Kind}/${Node}/${subject}/${Operation}`;
 }
 
-type AuthorReader = (stamp: ChangeStamp) => Author;
+type AuthorReader = (accessorId: string, index: number) => Author;
 
-/** Looks each token up once. */
+/** Looks each existing token up once. */
 function authorReader(scope: Scope): AuthorReader {
   const authors = new Map<string, Author>();
-  return ({ AccessorID }) => getOrCreate(authors, AccessorID, () => authorOf(scope, AccessorID));
+  return (accessorId, index) => {
+    const known = authors.get(accessorId);
+    if (known?.sinceIndex !== undefined && known.sinceIndex <= index) return known;
+    const author = authorOf(scope, accessorId, index);
+    if (author.sinceIndex !== undefined) authors.set(accessorId, author);
+    return author;
+  };
 }
 
 type Draft = { -readonly [Name in keyof Activity]: Activity[Name] };
@@ -122,6 +137,11 @@ function newEvent(Kind: string, Index: number, { Time, AccessorID }: ChangeStamp
     Cause: "",
     Output: "",
     Fields: null,
+    ACLKind: "",
+    ID: "",
+    Before: null,
+    After: null,
+    IsCut: false,
     Author: "",
     subject: "",
     privateTo: undefined,
@@ -179,7 +199,7 @@ function* eventsOfChanges(
     next.existed = Before !== null;
     event.Operation = Stamp.Cause || (exists ? (next.existed ? "update" : "create") : "delete");
     event.Name = displayText(Key);
-    setAuthor(event, author(Stamp));
+    setAuthor(event, author(Stamp.AccessorID, Index));
     event.subject = Key;
   }
 
@@ -225,7 +245,29 @@ function entryEvent({ Stamp, ...entry }: ActivityEntry, author: AuthorReader): A
   const reason = entry.Operation === "delete" ? removalReason(Stamp.Cause) : undefined;
   if (reason !== undefined) [event.Cause, event.Output] = [Stamp.Cause, reason];
   event.ServiceName = Kind === "service" ? Name : "";
-  setAuthor(event, author(Stamp));
+  setAuthor(event, author(Stamp.AccessorID, Index));
   event.subject = Kind === "config" ? `${ConfigKind}/${Name}` : ServiceID;
+  return event;
+}
+
+function aclEvent(entry: AclChange, namespace: string, author: AuthorReader): Activity {
+  const { Index, Stamp, Kind, ID, Operation, Kept } = entry;
+  const event = newEvent("acl", Index, Stamp);
+  event.Operation = Operation;
+  event.ACLKind = Kind;
+  event.ID = ID;
+  event.Name = entry.Name;
+  if (Kind === "token" && entry.Name === "") {
+    // The reader has `acl:read` only here, and another namespace may have reused the accessor ID.
+    const { label, privateTo = namespace } = author(ID, Index);
+    if (privateTo === namespace) event.Name = label;
+  }
+  event.Cause = Operation === "delete" ? Stamp.Cause : "";
+  event.Fields = entry.Fields;
+  event.Before = [...(Kept ?? []), ...(entry.Removed ?? [])];
+  event.After = [...(Kept ?? []), ...(entry.Added ?? [])];
+  event.IsCut = entry.IsCut;
+  setAuthor(event, author(Stamp.AccessorID, Index));
+  event.subject = `${Kind}/${ID}`;
   return event;
 }

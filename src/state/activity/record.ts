@@ -26,7 +26,7 @@ const unreportedFields: ReadonlySet<string> = new Set([
   "EnableTagOverride",
 ]);
 
-interface Change<Row> {
+export interface Change<Row> {
   readonly index: number;
   readonly before: Row | undefined;
   readonly after: Row | undefined;
@@ -132,7 +132,7 @@ function fieldsOf(row: StoredConfigEntry): object {
   return unlessThrown(DecodeError, () => row.entry ?? {}) ?? {};
 }
 
-function changedFields<Row extends object>(before: Row, after: Row): string[] {
+export function changedFields<Row extends object>(before: Row, after: Row): string[] {
   const names = Object.keys(after) as (keyof Row & string)[];
   return names
     .filter((name) => !unreportedFields.has(name) && !isSameValue(before[name], after[name]))

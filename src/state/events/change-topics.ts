@@ -33,8 +33,8 @@ export type Topic =
   | { readonly kind: "checks"; readonly state: string }
   /** Status changes of checks; rows are only ever added. */
   | ({ readonly kind: "transitions" } & TransitionQuery)
-  /** Events of the activity timeline; rows are only ever added. */
-  | { readonly kind: "activity" }
+  /** Events of the activity timeline; rows are only ever added. Only the `watchedKinds` wake a subscriber. */
+  | { readonly kind: "activity"; readonly watchedKinds?: readonly string[] }
   | { readonly kind: "catalog" }
   | { readonly kind: "services" }
   | { readonly kind: "nodes" }
@@ -115,7 +115,7 @@ export interface TopicEvent {
 export function watchTopic(scope: Scope, topic: Topic): void {
   if (topic.kind === "kv" || topic.kind === "folder") scope.dependOnPrefix(topic.prefix);
   else if (topic.kind === "key") scope.dependOnKey(topic.key);
-  else if (topic.kind === "activity") watchActivity(scope, activityKinds);
+  else if (topic.kind === "activity") watchActivity(scope, topic.watchedKinds ?? activityKinds);
   else for (const covering of watchTopicsOf(topic)) scope.dependOn(covering);
 }
 

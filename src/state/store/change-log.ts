@@ -18,7 +18,6 @@ import type { DirEntry } from "../../wire/kv/structs.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
 import type { StoredConfigEntry } from "../../wire/structs/config/stored-entry.ts";
 import type { Session } from "../../wire/sessions/structs.ts";
-import type { ActivityEntry } from "../../wire/structs/activity/records.ts";
 import type { ChangeLookup } from "./change-lookup.ts";
 import { KeyChanges } from "./key-changes.ts";
 import type { SlicedWork } from "../../lib/async/sliced-work.ts";
@@ -31,7 +30,8 @@ export interface ChangedRows {
   readonly services: NodeService;
   readonly checks: HealthCheck;
   readonly configEntries: StoredConfigEntry;
-  readonly activity: ActivityEntry;
+  /** Only marks the commit: subscribers read its events from the logs of the timeline. */
+  readonly activity: { readonly Kind: string };
 }
 type ChangedTable = keyof ChangedRows;
 

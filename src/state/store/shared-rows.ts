@@ -20,7 +20,9 @@ export function commitsIn(namespace: string, commits: readonly Commit[]): readon
 
 function sharedChange(change: RowChange): RowChange | [] {
   if (change.table === "nodes") return change;
-  if (change.table === "activity") return change.after?.Kind === "service" ? [] : change;
+  if (change.table === "activity") {
+    return change.after?.Kind === "node" || change.after?.Kind === "leader" ? change : [];
+  }
   if (change.table !== "checks") return [];
   const [before, after] = [ofNode(change.before), ofNode(change.after)];
   return before === after ? [] : { ...change, key: sharedKey(change.key), before, after };

@@ -33,7 +33,7 @@ export const activityApi = area("Activity", introduction, {
     GET: parsedRpc(activityList, {
       ...shared,
       summary:
-        "Lists recent changes of health, keys, config entries, instances, nodes and leaders, newest first.",
+        "Lists recent changes of health, keys, config entries, instances, nodes, leaders and ACLs, newest first.",
       details: activityDetails,
       query: {
         ...selectors,

@@ -21,7 +21,7 @@ const change = {
   /** Absent for a value that is older than the history. */
   Time: field(instantMs, emptyJson),
   AccessorID: field(str, emptyJson),
-  /** Name of that token, or else its description. Resolved on each read, and never stored. */
+  /** Name of that token, or else its description. Resolved on each read. */
   Author: field(str, emptyJson),
 } as const;
 

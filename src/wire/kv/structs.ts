@@ -62,7 +62,7 @@ interface StampFlags {
 
 /**
  * Time and author of a change, for the histories. `Cause` is "", `revert`, `expire` or `session` for keys, and one of
- * `domain/removal-causes.ts` for the catalog.
+ * `domain/removal-causes.ts` for the catalog. ACLs have `login`, `invitation`, `expired` and `replicated`.
  */
 export const ChangeStamp = struct("ChangeStamp", {
   ...stampFields,

@@ -1,7 +1,7 @@
 /** RPCs of the activity timeline. Proconsul extensions. */
 import { ActivityCounts, ActivityPage, ActivityRequest } from "../structs/activity/reads.ts";
 import { read } from "./method.ts";
-import { keyRead, checkRead } from "../acl/row-checks.ts";
+import { aclRead, keyRead, checkRead } from "../acl/row-checks.ts";
 import type { Infer } from "../schema/codec.ts";
 import { list } from "../schema/collections.ts";
 import { bool, str, uint } from "../schema/scalars.ts";
@@ -12,13 +12,13 @@ import { queryMeta, queryOptions } from "../structs/common.ts";
 export const activityList = read("Activity.List", {
   request: ActivityRequest,
   reply: ActivityPage,
-  access: { checks: [...keyRead, ...checkRead] },
+  access: { checks: [...keyRead, ...checkRead, ...aclRead] },
   tenancy: "namespace",
 });
 export const activityCounts = read("Activity.Counts", {
   request: ActivityRequest,
   reply: ActivityCounts,
-  access: { checks: [...keyRead, ...checkRead] },
+  access: { checks: [...keyRead, ...checkRead, ...aclRead] },
   tenancy: "namespace",
 });
 

@@ -4,7 +4,7 @@ import type { Infer } from "../schema/codec.ts";
 import { list, map, ptr } from "../schema/collections.ts";
 import { namespacedStruct } from "../schema/namespaced.ts";
 import { bareName, bool, str, uint } from "../schema/scalars.ts";
-import { added, field, struct } from "../schema/struct.ts";
+import { added, field, rare, struct } from "../schema/struct.ts";
 import { time } from "../schema/time.ts";
 import {
   AclAuthMethod,
@@ -19,9 +19,12 @@ import {
 } from "./acl.ts";
 import { queryMeta, queryOptions } from "./common.ts";
 import { tenancy } from "./tenancy.ts";
+import { AclRuleChanges, stampMember } from "./activity/records.ts";
 
 const write = { Datacenter: str, Token: str } as const;
 const read = { Datacenter: str, ...queryOptions } as const;
+/** Fields for the activity timeline. Consul and older releases ignore them. */
+const policyStamp = { ...stampMember, RuleChanges: rare(AclRuleChanges) } as const;
 
 // Tokens.
 export const AclBootstrapRequest = struct("ACLInitialTokenBootstrapRequest", {
@@ -29,7 +32,11 @@ export const AclBootstrapRequest = struct("ACLInitialTokenBootstrapRequest", {
   ...read,
 });
 /** Body of log command 11. */
-export const AclTokenBootstrap = struct("ACLTokenBootstrapRequest", { Token: AclToken, ResetIndex: uint });
+export const AclTokenBootstrap = struct("ACLTokenBootstrapRequest", {
+  Token: AclToken,
+  ResetIndex: uint,
+  ...stampMember,
+});
 export const AclTokenSetRequest = struct("ACLTokenSetRequest", {
   ACLToken: AclToken,
   Create: bool,
@@ -99,9 +106,13 @@ export const AclTokenBatchSet = struct("ACLTokenBatchSetRequest", {
   AllowMissingLinks: bool,
   ProhibitUnprivileged: bool,
   FromReplication: bool,
+  ...stampMember,
 });
 /** Body of log command 18. */
-export const AclTokenBatchDelete = struct("ACLTokenBatchDeleteRequest", { TokenIDs: list(str) });
+export const AclTokenBatchDelete = struct("ACLTokenBatchDeleteRequest", {
+  TokenIDs: list(str),
+  ...stampMember,
+});
 
 // Policies.
 export const AclPolicySetRequest = struct("ACLPolicySetRequest", { Policy: AclPolicy, ...write });
@@ -119,9 +130,15 @@ export const AclPolicyBatchResponse = struct("ACLPolicyBatchResponse", {
   ...queryMeta,
 });
 /** Body of log command 19. */
-export const AclPolicyBatchSet = struct("ACLPolicyBatchSetRequest", { Policies: list(ptr(AclPolicy)) });
+export const AclPolicyBatchSet = struct("ACLPolicyBatchSetRequest", {
+  Policies: list(ptr(AclPolicy)),
+  ...policyStamp,
+});
 /** Body of log command 20. */
-export const AclPolicyBatchDelete = struct("ACLPolicyBatchDeleteRequest", { PolicyIDs: list(str) });
+export const AclPolicyBatchDelete = struct("ACLPolicyBatchDeleteRequest", {
+  PolicyIDs: list(str),
+  ...policyStamp,
+});
 
 // Roles.
 export const AclRoleSetRequest = struct("ACLRoleSetRequest", { Role: AclRole, ...write });
@@ -139,9 +156,10 @@ export const AclRoleBatchResponse = struct("ACLRoleBatchResponse", {
 export const AclRoleBatchSet = struct("ACLRoleBatchSetRequest", {
   Roles: list(ptr(AclRole)),
   AllowMissingLinks: bool,
+  ...stampMember,
 });
 /** Body of log command 24. */
-export const AclRoleBatchDelete = struct("ACLRoleBatchDeleteRequest", { RoleIDs: list(str) });
+export const AclRoleBatchDelete = struct("ACLRoleBatchDeleteRequest", { RoleIDs: list(str), ...stampMember });
 
 // Binding rules.
 export const AclBindingRuleSetRequest = struct("ACLBindingRuleSetRequest", {
@@ -165,10 +183,12 @@ export const AclBindingRuleResponse = struct("ACLBindingRuleResponse", {
 /** Body of log command 25. */
 export const AclBindingRuleBatchSet = struct("ACLBindingRuleBatchSetRequest", {
   BindingRules: list(ptr(AclBindingRule)),
+  ...stampMember,
 });
 /** Body of log command 26. */
 export const AclBindingRuleBatchDelete = struct("ACLBindingRuleBatchDeleteRequest", {
   BindingRuleIDs: list(str),
+  ...stampMember,
 });
 
 // Auth methods.
@@ -193,10 +213,12 @@ export const AclAuthMethodResponse = struct("ACLAuthMethodResponse", {
 /** Body of log command 27. */
 export const AclAuthMethodBatchSet = struct("ACLAuthMethodBatchSetRequest", {
   AuthMethods: list(ptr(AclAuthMethod)),
+  ...stampMember,
 });
 /** Body of log command 28. */
 export const AclAuthMethodBatchDelete = struct("ACLAuthMethodBatchDeleteRequest", {
   AuthMethodNames: list(str),
+  ...stampMember,
 });
 
 export const AclLoginParams = struct("ACLLoginParams", {

@@ -21,6 +21,7 @@ import type { AclReplicationKind } from "./status.ts";
 import type { Scope } from "../../../state/store/scope.ts";
 import type { GatedConsensus } from "../../../fsm/propose.ts";
 import { anonymousId } from "../../../domain/well-known-names.ts";
+import type { ChangeStamp } from "../../../wire/kv/structs.ts";
 
 /** Common options of requests to the primary datacenter. */
 export interface PrimaryQuery {
@@ -42,7 +43,12 @@ export interface ReplicatedKind {
   local(scope: Scope): readonly RowDigest[];
   /** Fetches rows from the primary and returns size-limited writes that store them locally. */
   fetch(primary: Rpc, query: PrimaryQuery, ids: readonly string[]): Promise<readonly Write[]>;
-  remove(consensus: GatedConsensus, ids: readonly string[]): Promise<Refusal | undefined>;
+  /** Only tokens use the stamp, so that the timeline keeps their names. */
+  remove(
+    consensus: GatedConsensus,
+    ids: readonly string[],
+    stamp?: ChangeStamp,
+  ): Promise<Refusal | undefined>;
 }
 
 export interface Waiting {
@@ -226,5 +232,5 @@ export const tokenReplicationKind: ReplicatedKind = {
           }),
     );
   },
-  remove: (consensus, TokenIDs) => proposeAcl(consensus, aclWrites.deleteTokens, { TokenIDs }),
+  remove: (consensus, TokenIDs, Stamp) => proposeAcl(consensus, aclWrites.deleteTokens, { TokenIDs, Stamp }),
 };

@@ -1,13 +1,14 @@
 import { expect, test } from "bun:test";
 import { aclPolicies, aclRoles, aclTokens } from "../../../state/acl/tables.ts";
 import { silentLog } from "../../../lib/log.ts";
-import { aclRoleSet } from "../../../wire/rpc/acl-methods.ts";
+import { aclPolicyDelete, aclRoleSet, aclTokenDelete } from "../../../wire/rpc/acl-methods.ts";
 import type { Rpc } from "../../../wire/rpc/method.ts";
 import { AclRole } from "../../../wire/structs/acl.ts";
 import { AclWorld, besideConsulServer, rootSecret, templated } from "../testing/kit.ts";
 import { testPool } from "../../testing/kit.ts";
 import { AclReplicator } from "./replicator.ts";
 import { AclReplicationTracker } from "./status.ts";
+import { aclLogs } from "../../../state/activity/acl-log.ts";
 
 /** Builds a secondary datacenter that calls the primary directly. */
 async function twoDatacenters(
@@ -61,6 +62,22 @@ test("policies and tokens are replicated from the primary datacenter", async () 
   expect(report.status.ReplicatedIndex).toBe(aclPolicies.index(main.store));
   copy.stop();
   expect(report.status.Running).toBe(false);
+});
+
+test("of the replicated writes, the timeline has only the deletions of tokens, with their names", async () => {
+  const { main, branch, copy } = await twoDatacenters();
+  const { ID } = await main.policy({ Name: "p" });
+  const { AccessorID } = await main.token({ Name: "alice" });
+  copy.start();
+  await branch.clock.pass(2000);
+  await main.server.call(aclTokenDelete, { TokenID: AccessorID, Datacenter: "dc1", Token: rootSecret });
+  await main.server.call(aclPolicyDelete, { PolicyID: ID, Datacenter: "dc1", Token: rootSecret });
+  await branch.clock.pass(2000);
+  copy.stop();
+  expect(rowsOf(branch)).toEqual(rowsOf(main));
+  expect(aclLogs.flatMap((log) => log.read(branch.store).toArray())).toMatchObject([
+    { Operation: "delete", Name: "alice", Stamp: { Cause: "replicated" } },
+  ]);
 });
 
 test("a token that cannot see secrets replicates no tokens, and the status reports why", async () => {

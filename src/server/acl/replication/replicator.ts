@@ -30,6 +30,7 @@ import {
 import { outcomesOf } from "./outcomes.ts";
 import type { AclReplicationTracker } from "./status.ts";
 import { features } from "../../../wire/gossip/features.ts";
+import { aclStamp } from "../../change-stamp.ts";
 
 const deletionsMax = 4096;
 /** Delay between writes, so that a large sync does not starve other Raft traffic. */
@@ -38,7 +39,15 @@ const writeMs = 10;
 export interface AclReplicatorDeps {
   readonly context: Pick<
     RootContext,
-    "clock" | "consensus" | "metrics" | "pool" | "replicationGuard" | "roundRequests" | "settings" | "store"
+    | "clock"
+    | "consensus"
+    | "expiryClock"
+    | "metrics"
+    | "pool"
+    | "replicationGuard"
+    | "roundRequests"
+    | "settings"
+    | "store"
   >;
   readonly log: Log;
   readonly report: AclReplicationTracker;
@@ -169,7 +178,8 @@ export class AclReplicator {
     const writes = updates.length === 0 ? [] : await kind.fetch(primary, request, updates);
 
     for (let at = 0; at < deletions.length && !signal.aborted; at += deletionsMax) {
-      unlessRefused(await kind.remove(consensus, deletions.slice(at, at + deletionsMax)));
+      const stamp = aclStamp(context, { cause: "replicated" });
+      unlessRefused(await kind.remove(consensus, deletions.slice(at, at + deletionsMax), stamp));
     }
     for (const write of writes) {
       if (signal.aborted) break;

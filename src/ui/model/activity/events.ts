@@ -13,6 +13,7 @@ export const categories = [
   "service",
   "node",
   "leader",
+  "acl",
 ] as const;
 export type Category = (typeof categories)[number];
 
@@ -50,8 +51,8 @@ export function sumOf(counts: readonly ActivityCount[]): number {
   return counts.reduce((sum, { Count }) => sum + Count, 0);
 }
 
-export function idOf({ Index, Kind, Node, CheckID, ServiceID, Name }: ActivityEvent): string {
-  return [Index, Kind, Node, CheckID || ServiceID || Name].join("/");
+export function idOf({ Index, Kind, Node, CheckID, ServiceID, ID, Name }: ActivityEvent): string {
+  return [Index, Kind, Node, CheckID || ServiceID || ID || Name].join("/");
 }
 
 export type Run = readonly [ActivityEvent, ...ActivityEvent[]];
@@ -59,7 +60,7 @@ export type Run = readonly [ActivityEvent, ...ActivityEvent[]];
 const runMs = 60_000;
 const runLengthMin = 3;
 
-/** Folds neighboring events that say the same of one service, such as the instances of a deployment. */
+/** Folds neighboring events that say the same of one service, such as the instances of a deployment, and logins. */
 export function runsOf(events: readonly ActivityEvent[]): readonly Run[] {
   const runs: [ActivityEvent, ...ActivityEvent[]][] = [];
   for (const event of events) {
@@ -74,5 +75,6 @@ function isRepeat(first: ActivityEvent, next: ActivityEvent): boolean {
   const isSame = (["Kind", "Operation", "ServiceName", "AccessorID"] as const).every(
     (field) => first[field] === next[field],
   );
-  return isSame && first.ServiceName !== "" && (first.Time ?? 0) - (next.Time ?? 0) < runMs;
+  const isFoldable = first.ServiceName !== "" || (first.Operation === "login" && first.Name === next.Name);
+  return isSame && isFoldable && (first.Time ?? 0) - (next.Time ?? 0) < runMs;
 }

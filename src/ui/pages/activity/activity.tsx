@@ -111,23 +111,28 @@ function KindChips({
       after: "",
     });
 
+  // Most readers may not see these, and a cluster without ACLs has none.
+  const hasAcl = chosen.includes("acl") || counts?.some(({ Kind }) => Kind === "acl") === true;
+
   return (
     <div class="activity-kinds" role="group" aria-label={words.kinds}>
-      {activityKinds.map((kind) => (
-        <button
-          key={kind}
-          type="button"
-          class="chip"
-          aria-pressed={chosen.includes(kind)}
-          onClick={() => toggle(kind)}
-        >
-          <i class={`swatch hue-${kind === "health" ? kind : looks[kind].hue}`} />
-          {words[kind]}{" "}
-          <span class="quiet">
-            {counts && renderCount(sumOf(counts.filter(({ Kind }) => Kind === kind)), language.value)}
-          </span>
-        </button>
-      ))}
+      {activityKinds
+        .filter((kind) => kind !== "acl" || hasAcl)
+        .map((kind) => (
+          <button
+            key={kind}
+            type="button"
+            class="chip"
+            aria-pressed={chosen.includes(kind)}
+            onClick={() => toggle(kind)}
+          >
+            <i class={`swatch hue-${kind === "health" ? kind : looks[kind].hue}`} />
+            {words[kind]}{" "}
+            <span class="quiet">
+              {counts && renderCount(sumOf(counts.filter(({ Kind }) => Kind === kind)), language.value)}
+            </span>
+          </button>
+        ))}
     </div>
   );
 }

@@ -10,6 +10,7 @@ import { looks } from "./looks.ts";
 import { eventText, text } from "./text.ts";
 
 const EventEnd = lazy(async () => (await import("../overrides/terms.tsx")).EventEnd);
+const Grants = lazy(async () => (await import("./grants.tsx")).Grants);
 const KeyDifference = lazy(async () => (await import("./key-difference.tsx")).KeyDifference);
 
 /** The open difference is in the URL, as `open`. */
@@ -47,6 +48,7 @@ export function EventRow({
           {Output}
         </p>
       )}
+      {Kind === "acl" ? <Grants event={event} /> : null}
       <div class="event-tools">
         {children}
         {Kind === "key" ? (
@@ -78,12 +80,13 @@ export function EventRow({
 function Subject({ event }: { readonly event: ActivityEvent }): JSX.Element {
   const words = useText(text);
   const { router } = useUi();
-  const { Kind, Operation, Name, Node, ServiceName, ServiceID, ConfigKind, Fields } = event;
-  const detail = ServiceID === "" ? (Kind === "health" ? Name : ConfigKind) : words.on(ServiceID, Node);
+  const { Kind, Operation, Name, Node, ServiceName, ServiceID, ConfigKind, ACLKind, ID, Fields } = event;
+  const detail =
+    ServiceID === "" ? (Kind === "health" ? Name : ConfigKind || ACLKind) : words.on(ServiceID, Node);
   return (
     <div class="event-subject">
       <a class="row-link" href={router.href(routeOf(event))}>
-        {ServiceName || Node || Name}
+        {ServiceName || Node || Name || ID}
       </a>{" "}
       <span class="quiet">{detail}</span>{" "}
       {Operation === "drain" || Operation === "weight" ? <EventEnd event={event} /> : null}
@@ -96,7 +99,16 @@ function Subject({ event }: { readonly event: ActivityEvent }): JSX.Element {
   );
 }
 
-function routeOf({ Kind, Name, Node, ServiceName, ConfigKind }: ActivityEvent): Route {
+const aclTabs: Readonly<Record<string, string>> = { token: "tokens", policy: "policies", role: "roles" };
+
+function routeOf({ Kind, Name, Node, ServiceName, ConfigKind, ACLKind, ID }: ActivityEvent): Route {
+  if (Kind === "acl") {
+    // A binding rule is shown with its auth method, whose name it has.
+    const tab = aclTabs[ACLKind];
+    return tab === undefined
+      ? { page: "accessItem", tab: "auth-methods", id: Name }
+      : { page: "accessItem", tab, id: ID };
+  }
   if (Kind === "key") return { page: "key", key: Name };
   if (Kind === "config") return { page: "configEntry", kind: ConfigKind, name: Name };
   if (Kind === "leader") return { page: "cluster" };

@@ -12,4 +12,5 @@ export const looks: Readonly<Record<Category, { readonly hue: Hue; readonly icon
   service: { hue: "slate", icon: "services" },
   node: { hue: "teal", icon: "nodes" },
   leader: { hue: "pink", icon: "cluster" },
+  acl: { hue: "brown", icon: "policies" },
 };

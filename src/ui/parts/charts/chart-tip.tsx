@@ -1,7 +1,7 @@
 import type { JSX } from "preact";
 
 /** Name of a series color in `chart.css`. */
-export type Hue = "teal" | "blue" | "violet" | "amber" | "red" | "green" | "slate" | "pink";
+export type Hue = "teal" | "blue" | "violet" | "amber" | "red" | "green" | "slate" | "pink" | "brown";
 
 export interface TipRow {
   readonly hue: Hue;

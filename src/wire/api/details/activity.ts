@@ -8,14 +8,18 @@ export const activityDetails = `| \`Kind\` | \`Name\` | \`Operation\` | Needs |
 | \`service\` | the service, with the instance in \`ServiceID\` | the same | read on the node and the service |
 | \`node\` | the node | the same | read on the node |
 | \`leader\` | the server | \`elect\`, or \`restore\` for a restored snapshot | read on the node |
+| \`acl\` | the object, with its \`ACLKind\` and \`ID\` | \`create\`, \`update\`, \`delete\` or \`login\` | \`acl:read\` |
 
-* An update of an entry, an instance or a node names the changed \`Fields\`.
+* An update of an entry, an instance, a node or an ACL object names the changed \`Fields\`.
 * The use of an invitation is a \`join\` of a node, with the role and the ID in \`Output\`. Its author is the inviter.
 * An override of an instance or node is a \`drain\`, \`undrain\`, \`weight\` or \`unweight\`, with its reason in \`Output\`.
 * Maintenance mode is a \`maintenance\`, with its reason in \`Output\`, and a \`maintenance-end\`.
 * An automatic \`delete\` has a \`Cause\`, which \`Output\` explains: \`critical\` for too long, \`unowned\` by the node's agent,
   a lease that \`expired\`, its \`unused\` node, a node that \`left\` or was \`reaped\`, or a server \`demoted\` to a client.
-* Events hold no values. The \`Index\` of a key's event is the \`?version\` of its new value.
+* An ACL event has the grants \`Before\` and \`After\` it, up to 32 KiB. They include a policy's rules if those changed.
+  The logout or expiry of a login's token is not listed. A secondary datacenter lists its own writes, and the deletions
+  of tokens with the \`Cause\` \`replicated\`.
+* Events hold no values or secrets. The \`Index\` of a key's event is the \`?version\` of its new value.
 * \`X-Proconsul-Total-Count\` counts the readable matches. \`X-Proconsul-Next\` is the \`after\` of the next page.
 * \`X-Proconsul-Hidden-Count\` counts the matches that \`?hide-sequence-keys\` left out, if there are any.
 * \`X-Proconsul-History\` is \`mixed-cluster\` while an older server may leave changes unrecorded, and otherwise \`on\`.`;

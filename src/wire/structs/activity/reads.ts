@@ -5,6 +5,7 @@ import { bareName, bool, str, uint } from "../../schema/scalars.ts";
 import { sparse, struct } from "../../schema/struct.ts";
 import { instantMs } from "../../schema/time.ts";
 import { queryMeta, queryOptions } from "../common.ts";
+import { AclGrant } from "./records.ts";
 
 export const ActivityEvent = struct("ActivityEvent", {
   Index: uint,
@@ -22,6 +23,11 @@ export const ActivityEvent = struct("ActivityEvent", {
     Cause: str,
     Output: str,
     Fields: list(str),
+    ACLKind: str,
+    ID: str,
+    Before: list(AclGrant),
+    After: list(AclGrant),
+    IsCut: bool,
     AccessorID: str,
     Author: str,
   }),

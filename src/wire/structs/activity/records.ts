@@ -1,7 +1,7 @@
 /** Stored forms of the activity timeline, a Proconsul extension. */
 import type { Codec, Infer } from "../../schema/codec.ts";
 import { list, ptr } from "../../schema/collections.ts";
-import { str, uint } from "../../schema/scalars.ts";
+import { bool, str, uint } from "../../schema/scalars.ts";
 import { field, struct } from "../../schema/struct.ts";
 import { ChangeStamp } from "../../kv/structs.ts";
 
@@ -25,6 +25,49 @@ export type ActivityEntry = Infer<typeof ActivityEntry>;
 export const ActivityRecord = struct("ActivityRecord", {
   CompactAtBytes: uint,
   Entries: list(ActivityEntry),
+});
+
+export const AclGrant = struct("ACLGrant", {
+  Kind: str,
+  Value: str,
+  ID: field(str, { ...emptyWire, omitEmptyJson: true }),
+});
+
+const grantChanges = {
+  Added: field(list(AclGrant), emptyWire),
+  Removed: field(list(AclGrant), emptyWire),
+  Kept: field(list(AclGrant), emptyWire),
+  /** Some grants are missing. */
+  IsCut: field(bool, emptyWire),
+} as const;
+
+/** The changes of a policy's rules, which the leader renders. `ModifyIndex` is that of the replaced row, or 0. */
+export const AclRuleChanges = struct("ACLRuleChanges", { ModifyIndex: uint, ...grantChanges });
+export type AclRuleChanges = Infer<typeof AclRuleChanges>;
+
+/** A change of a token, policy, role, auth method or binding rule. It has no secret, and no value of `Config`. */
+export const AclChange = struct("ACLChange", {
+  Index: uint,
+  Stamp: ChangeStamp,
+  Kind: str,
+  Operation: str,
+  ID: str,
+  Name: field(str, emptyWire),
+  /** `Name` is the description or identity of an unnamed token. */
+  IsLabel: field(bool, emptyWire),
+  /** Only for a token. */
+  AuthMethod: field(str, emptyWire),
+  CreateIndex: uint,
+  Fields: field(list(str), emptyWire),
+  ...grantChanges,
+});
+export type AclChange = Infer<typeof AclChange>;
+
+/** A run of one of the two logs of ACL changes in a snapshot. */
+export const AclChangeRecord = struct("ACLChangeRecord", {
+  IsOfTokens: bool,
+  CompactAtBytes: uint,
+  Entries: list(AclChange),
 });
 
 /** Body of log command 53. `Operation` is `elect` or `restore`. */

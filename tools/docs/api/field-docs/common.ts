@@ -74,7 +74,17 @@ From: Previous status of the check.
 Cause: Cause of an automatic removal.
 Output: Output of the check at that moment, or the reason of an override, maintenance or a removal.
 Fields: Names of the fields that an update changed.
+ACLKind: \`token\`, \`policy\`, \`role\`, \`auth-method\` or \`binding-rule\`.
+ID: Accessor ID of the token, name of the auth method, or ID of another ACL object.
+Before: Grants of the ACL object before the change.
+After: Its grants after the change.
+IsCut: Some grants are missing.
 Author: Name of the token that made the change, or with \`acl:read\` its description.
+
+[ACLGrant]
+Kind: Such as \`policy\`, \`role\`, \`service\`, \`node\`, \`rule\`, \`selector\` or \`expires\`.
+Value: Name, rule or limit, as text.
+ID: ID of the linked policy or role.
 
 [ActivityCount]
 Time: Start of the interval.
