@@ -8,6 +8,7 @@ import { readEntry, writeEntry } from "../../../client/mesh/config-entries.ts";
 import { StatusError } from "../../../client/http/errors.ts";
 import type { HttpClient } from "../../../client/http/http-client.ts";
 import {
+  matchIntentions,
   readIntention,
   replaceIntention,
   type Connection,
@@ -15,7 +16,7 @@ import {
 } from "../../../client/mesh/intentions.ts";
 import { pickOf } from "../../../client/json/derive.ts";
 import { toList, toRecord, type JsonRecord } from "../../../client/json/shape.ts";
-import { foldNamespace } from "../../../domain/namespaces.ts";
+import { foldNamespace, namespaceText } from "../../../domain/namespaces.ts";
 import { intFlag, listFlag, stringFlag } from "../../../lib/go/flag-table.ts";
 import { clientFlags, connect, serverFlags, tenancyFlags } from "../../client-flags.ts";
 import { CommandFailure, defineCommand, orFail, type CommandContext } from "../../command.ts";
@@ -150,29 +151,39 @@ To change an existing gateway from a secondary datacenter, set -datacenter to th
     out(`Successfully updated config entry for ingress service ${JSON.stringify(gateway)}`);
 
     const pairLabel = `${JSON.stringify(source)} -> ${JSON.stringify(destination)}`;
-    await allowConnection(context, client, { source: gateway, destination: service, pairLabel });
+    await allowConnection(context, client, { source: gateway, destination: service, pairLabel, namespace });
     return 0;
   },
 });
 
+/**
+ * Returns the deciding intention for a source in `namespace` that has none of its own. Lists them, since Consul
+ * refuses to read one with a wildcard namespace.
+ */
+async function findWildcard(
+  client: HttpClient,
+  destination: string,
+  namespace: string,
+): Promise<ShownIntention | undefined> {
+  const wildcards = ["*", `${namespaceText(namespace)}/*`, "*/*"];
+  const matches = await matchIntentions(client, "destination", destination);
+  return matches.find(({ source }) => wildcards.includes(source));
+}
+
 async function allowConnection(
   { out, err }: Pick<CommandContext, "out" | "err">,
   client: HttpClient,
-  { pairLabel, ...names }: Connection & { readonly pairLabel: string },
+  { pairLabel, namespace, ...names }: Connection & Readonly<Record<"pairLabel" | "namespace", string>>,
 ): Promise<void> {
-  const read = (source: string): Promise<ShownIntention | undefined> =>
-    orFail(
-      readIntention(client, { ...names, source }),
-      (reason) => `Error looking up existing intention: ${reason}`,
-    );
-  const old = await read(names.source);
+  const explain = (reason: string): string => `Error looking up existing intention: ${reason}`;
+  const old = await orFail(readIntention(client, names), explain);
   if (old?.action === "allow") {
     out(`Intention already exists for ${pairLabel}`);
     return;
   }
 
   // An allow for the gateway would also override the rules of a wildcard source.
-  const deciding = old ?? (await read("*")) ?? (await read("*/*"));
+  const deciding = old ?? (await orFail(findWildcard(client, names.destination, namespace), explain));
   if (deciding !== undefined && deciding.permissions.length > 0) {
     out(`Intention already exists for ${pairLabel}`);
     const source = JSON.stringify(deciding.source);
