@@ -39,6 +39,11 @@ export interface ReadContext {
   readonly sources: AnswerDependencies | undefined;
 }
 
+interface ReplyMeta {
+  readonly LastContact: number;
+  readonly ResultsFilteredByACLs: boolean;
+}
+
 /** All reads reject with the server's error. */
 export class CatalogReader {
   readonly #deps: ReaderDeps;
@@ -145,13 +150,14 @@ export class CatalogReader {
   }
 
   /** Retries on the leader if the response is older than `max_stale`. */
-  async #read<Q extends { readonly AllowStale: boolean }, R extends { readonly LastContact: number }>(
+  async #read<Q extends { readonly AllowStale: boolean }, R extends ReplyMeta>(
     { settings, sources }: ReadContext,
     method: RpcMethod<Q, R>,
     request: Q,
   ): Promise<R> {
     const { rpc, log, metrics } = this.#deps;
     const reply = await (sources ?? rpc).call(method, request);
+    if (reply.ResultsFilteredByACLs) log.debug("ACLs hid results from the token of a DNS lookup");
     if (!isTooStale(settings, reply.LastContact)) {
       countStale(metrics, settings, reply.LastContact);
       return reply;

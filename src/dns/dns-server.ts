@@ -6,6 +6,7 @@
  */
 import type { KeyedBuckets } from "../lib/async/keyed-buckets.ts";
 import type { Clock } from "../lib/clock.ts";
+import { millisecondNs, renderDuration } from "../lib/duration.ts";
 import { DecodeError, ProconsulError, unlessThrown } from "../lib/errors.ts";
 import type { Log } from "../lib/log.ts";
 import type { Metrics } from "../lib/metrics.ts";
@@ -14,6 +15,8 @@ import { decodeHeader, decodeMessage, decodeQuestion, headerBytes } from "../wir
 import { encodeMessage } from "../wire/dns/encode.ts";
 import {
   rcode,
+  rcodeName,
+  typeName,
   type DnsCounts,
   type DnsHeader,
   type DnsMessage,
@@ -143,7 +146,9 @@ export class DnsServer {
       isClient: true,
       traceId: "",
     });
-    const response = this.#resolve(bytes, client);
+    const response = this.#deps.log.wants("debug")
+      ? this.#resolveLogged(bytes, client)
+      : this.#resolve(bytes, client);
     if (trace === undefined) return response;
     trace.bytes = bytes.length;
     if (response instanceof Uint8Array) finishTrace(trace, response);
@@ -152,16 +157,37 @@ export class DnsServer {
     return response;
   }
 
+  /** Logs each response. The message and the names of its first fields are Consul's. */
+  async #resolveLogged(bytes: Uint8Array, client: DnsClient): Promise<Uint8Array | undefined> {
+    const { clock, log } = this.#deps;
+    const startMs = clock.monotonicMs();
+    const [question] = questionsOf(bytes);
+    const response = await this.#resolve(bytes, client);
+    const head = response && decodeHeader(response);
+    if (head === undefined) return response;
+
+    log.debug("request served from client", {
+      name: question?.name,
+      type: question && typeName(question.type),
+      latency: renderDuration((clock.monotonicMs() - startMs) * millisecondNs),
+      client: client.address,
+      client_network: client.network,
+      rcode: rcodeName(head.header.rcode),
+      answers: head.counts.answers,
+    });
+    return response;
+  }
+
   #resolve(bytes: Uint8Array, client: DnsClient): Uint8Array | Promise<Uint8Array | undefined> {
     const shortcut = this.#deps.resolver.shortcut(bytes, client.network);
-    if (!(shortcut instanceof Promise)) return shortcut ?? this.#answer(bytes, client);
-    const resolve = (): Promise<Uint8Array | undefined> => this.#answer(bytes, client);
+    if (!(shortcut instanceof Promise)) return shortcut ?? this.answer(bytes, client);
+    const resolve = (): Promise<Uint8Array | undefined> => this.answer(bytes, client);
     // The resolver hits the same failure, and reports it.
     return shortcut.then((answer) => answer ?? resolve(), resolve);
   }
 
-  /** Returns the encoded response, if any. Never rejects. */
-  async #answer(bytes: Uint8Array, client: DnsClient): Promise<Uint8Array | undefined> {
+  /** Like `ask`, but takes no shortcut, and leaves the query out of the load report and the log. */
+  async answer(bytes: Uint8Array, client: DnsClient): Promise<Uint8Array | undefined> {
     const head = decodeHeader(bytes);
     if (head === undefined || head.header.response) return undefined;
     const request = readRequest(bytes, head);

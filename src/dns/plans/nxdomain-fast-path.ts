@@ -22,7 +22,7 @@ import { soaRecord } from "../answers/soa.ts";
 
 export type MissingDeps = Pick<
   ResolverDeps,
-  "settings" | "token" | "rpc" | "clock" | "metrics" | "timerLabels"
+  "settings" | "token" | "rpc" | "clock" | "log" | "metrics" | "timerLabels"
 >;
 
 /** A served domain with its pre-encoded SOA record. */
@@ -100,7 +100,7 @@ export class NxdomainFastPath {
   }
 
   async #isMissing(settings: DnsSettings, questionType: number, name: string): Promise<boolean> {
-    const { rpc, token, clock } = this.#deps;
+    const { rpc, token, clock, log } = this.#deps;
     const lookup = parseLookup(name, questionType);
     // A missing tag or node may be an empty non-terminal, which the resolver finds out.
     if (lookup.kind !== "service" || lookup.variant !== "plain" || lookup.tag !== "") return false;
@@ -111,6 +111,8 @@ export class NxdomainFastPath {
       const request = serviceRequest(settings, token(), { ...lookup, datacenter: settings.datacenter, peer });
       const reply = await rpc.call(healthServiceNodes, request);
       if (isTooStale(settings, reply.LastContact)) return false;
+      // The resolver logs that.
+      if (reply.ResultsFilteredByACLs && log.wants("debug")) return false;
       if ((reply.Nodes?.length ?? 0) === 0) return true;
       return (await clock.slicer.run(healthyInstances(reply, settings.onlyPassing))).length === 0;
     } catch (error) {

@@ -29,6 +29,18 @@ export const rcode = {
   badVersion: 16,
 } as const;
 
+const rcodeNames = ["NOERROR", "FORMERR", "SERVFAIL", "NXDOMAIN", "NOTIMP", "REFUSED"];
+
+/** Returns the mnemonic that `dig` prints. */
+export function rcodeName(code: number): string {
+  return rcodeNames[code] ?? `RCODE${code}`;
+}
+
+/** Returns the mnemonic, or else the generic form of RFC 3597. */
+export function typeName(type: number): string {
+  return Object.entries(dnsType).find(([, known]) => known === type)?.[0] ?? `TYPE${type}`;
+}
+
 export const classInternet = 1;
 
 export interface DnsQuestion {
