@@ -17,6 +17,7 @@ import { allRoutes } from "./all-routes.ts";
 import { createApp } from "./app.ts";
 import { createProfileRoutes } from "./agent/profile-routes.ts";
 import { createExternalCheckRoutes } from "./catalog/external-check-routes.ts";
+import { createDnsRoutes } from "./dns/explain-routes.ts";
 import { createQuorumRoutes } from "./operator/quorum-routes.ts";
 import { createSecurityRoutes } from "./acl/security-routes.ts";
 import { createMetricsProxyRoutes } from "./ui/metrics-proxy.ts";
@@ -44,6 +45,7 @@ const metricsProxy = createMetricsProxyRoutes({
 const routes = [
   ...allRoutes(agent),
   ...createProfileRoutes(profiles),
+  ...createDnsRoutes(agent, () => Promise.resolve("")),
   ...createExternalCheckRoutes(agent, () => "consul-esm/"),
   ...createQuorumRoutes(agent, {
     diagnose: async () => QuorumDiagnosis.zero,

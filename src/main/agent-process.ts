@@ -7,6 +7,7 @@ import { noFiles } from "../agent/files.ts";
 import type { Config } from "../config/config.ts";
 import { exposureInEffect } from "../config/exposure.ts";
 import type { AgentWatches } from "../agent/watches/agent-watches.ts";
+import { createDnsRoutes } from "../http/dns/explain-routes.ts";
 import { allRoutes } from "../http/all-routes.ts";
 import { createApp, type App, type AppOptions } from "../http/app.ts";
 import { agentGuard, allResourcesGuard } from "../http/agent/agent-acl.ts";
@@ -40,7 +41,7 @@ import { CheckCertificates } from "./certificates/check-certificates.ts";
 import { ExternalChecks } from "./external-checks.ts";
 import { cacheRate } from "./cache-rate.ts";
 import { openClientListeners, type ClientListeners } from "./listeners/listeners.ts";
-import { dnsDomains } from "./listeners/dns.ts";
+import { createDns, dnsDomains, type DnsService } from "./listeners/dns.ts";
 import { joinPools } from "./gossip/join-pools.ts";
 import { startsUnsynced, syncAnnouncers } from "./gossip/unsynced.ts";
 import { watchServers } from "./gossip/watch-servers.ts";
@@ -258,7 +259,8 @@ async function assemble(assembly: Assembly): Promise<AgentProcess> {
   const { deps, log, core, agent, telemetry, rng, renewal } = assembly;
   const { config, host } = deps;
   const profiles = new ProcessProfiles(config, host.clock);
-  const app = openApp(assembly, profiles);
+  const dns = dnsOf(assembly);
+  const app = openApp(assembly, profiles, dns);
   const ending = new AbortController();
   const election = core.firstElection;
   const serving = election?.over ?? Promise.resolve();
@@ -293,9 +295,9 @@ async function assemble(assembly: Assembly): Promise<AgentProcess> {
       ...assembly,
       host,
       app,
+      dns,
       config,
       metrics: telemetry.registry,
-      random: (limit) => rng.below(limit),
     });
     election?.start();
     watches.replace(config.watches);
@@ -384,8 +386,23 @@ async function applyReload(loaded: ReloadInput, running: Reloadable, applied: ()
   await running.renewal.check();
 }
 
+function dnsOf({
+  deps: { config, host },
+  core,
+  agent,
+  telemetry,
+  retention,
+  log,
+  rng,
+}: Assembly): DnsService {
+  const { cache, tokens, access } = agent;
+  const runtime = { net: host.net, clock: host.clock, log, metrics: telemetry.registry, retention };
+  const random = (limit: number): number => rng.below(limit);
+  return createDns({ ...runtime, config, rpc: core.rpc, cache, tokens, access, random });
+}
+
 /** Builds the HTTP handler, without listeners. */
-function openApp(assembly: Assembly, profiles: ProcessProfiles): App {
+function openApp(assembly: Assembly, profiles: ProcessProfiles, dns: DnsService): App {
   const { deps, core, agent, current } = assembly;
   const { config, host } = deps;
   const log = assembly.log.named("http");
@@ -397,6 +414,7 @@ function openApp(assembly: Assembly, profiles: ProcessProfiles): App {
       ...createProfileRoutes(profiles, agentGuard(agent)),
       ...openMetricsProxy(() => current.config, log, allResourcesGuard(agent)),
       ...createExternalCheckRoutes(agent, () => current.config.externalChecks.kvPath),
+      ...createDnsRoutes(agent, dns.explain),
       ...createQuorumRoutes(agent, withOwnFindings(agent, core)),
       ...createSecurityRoutes(agentGuard(agent), async () => [
         ...exposureInEffect(

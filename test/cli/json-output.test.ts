@@ -111,6 +111,7 @@ const readers: Readonly<Record<string, readonly string[]>> = {
   "snapshot diff": [`${snapshot} ${snapshot}`],
   "snapshot inspect": [snapshot],
   top: ["", "-local", "-slow"],
+  "troubleshoot dns": ["web"],
   "troubleshoot ports": ["-host=127.0.0.1 -ports={port}"],
   "troubleshoot proxy": ["-envoy-admin-endpoint={envoy} -upstream-envoy-id=db"],
   "troubleshoot route": ["web"],

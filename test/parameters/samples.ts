@@ -43,6 +43,7 @@ export const sharedValues: Readonly<Record<string, string>> = {
 
 /** Routes whose rows one in-process server lacks, and the test of their parameters. */
 export const testedElsewhere: Readonly<Record<string, string>> = {
+  "/v1/agent/dns/explain": "test/dns/troubleshoot.test.ts",
   "/v1/agent/load": "test/load/servers.test.ts",
   "/v1/agent/monitor": "src/http/agent/agent-routes.test.ts",
   "/v1/mirrors/feeds": "test/security/mirrors.test.ts",

@@ -198,6 +198,7 @@ export const withoutLargeRows: Readonly<Record<string, readonly string[]>> = {
     "GET agent/security",
     "GET /debug/*",
   ],
+  "runs the reads of a DNS query, and compares them in slices": ["GET agent/dns/explain"],
   "has limits of its own": ["* snapshot", "GET internal/ui/metrics-proxy/*"],
   "serves fixed data": ["* acl/templated-polic*", "GET openapi.json"],
 };

@@ -335,6 +335,7 @@ export const accessCases: Readonly<Record<string, AccessCase>> = {
   "PUT /v1/agent/force-leave/{node}": { ...names("m-nobody") },
   "PUT /v1/agent/leave": { refusedOnly: "the agent would end" },
   "GET /v1/agent/diagnose": {},
+  "GET /v1/agent/dns/explain": { query: "name=service.consul" },
   "GET /v1/agent/load": {},
   "GET /v1/operator/load": {},
   "GET /v1/agent/may-stop": {},

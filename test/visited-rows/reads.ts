@@ -191,6 +191,7 @@ export const unmeasured: Readonly<Record<string, string>> = {
     agent/members | catalog/datacenters | coordinate/datacenters | status/leader | status/peers
     operator/raft/configuration | operator/autopilot/health | operator/autopilot/state | operator/keyring
     operator/load | acl/replication | agent/ready | agent/may-stop`,
+  "Repeats the reads of a DNS query.": "agent/dns/explain",
   "Covers whole tables.": "snapshot | agent/diagnose | operator/external-checks",
   "Writes, signs or logs in.": `
     agent/connect/ca/leaf/a | POST operator/invitations | POST query | POST operator/raft/transfer-leader

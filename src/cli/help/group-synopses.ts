@@ -36,5 +36,5 @@ export const groupSynopses: Readonly<Record<string, string>> = {
   tls: "Creates TLS certificates and a certificate authority",
   "tls ca": "Creates a certificate authority",
   "tls cert": "Creates certificates",
-  troubleshoot: "Diagnoses service mesh problems",
+  troubleshoot: "Diagnoses DNS, network and service mesh problems",
 };

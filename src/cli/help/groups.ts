@@ -178,7 +178,7 @@ CONSUL_HTTP_TOKEN and the other connection variables do not apply. Sites may run
   },
   troubleshoot: {
     tail: withArgs,
-    about: "Diagnoses connectivity problems between services or agents.",
+    about: "Diagnoses names that do not resolve, and connectivity problems between services or agents.",
   },
 };
 

@@ -45,6 +45,17 @@ export async function agentChecks(client: HttpClient): Promise<readonly AgentChe
   return Object.values(await call(client, "GET /v1/agent/checks", { to: mapOf(toCheck) }));
 }
 
+const toLocalService = pickOf(wireAgentService.AgentService, {
+  ID: true,
+  Service: true,
+  Datacenter: true,
+  SyncError: true,
+});
+
+export async function agentServices(client: HttpClient): Promise<readonly Read<typeof toLocalService>[]> {
+  return Object.values(await call(client, "GET /v1/agent/services", { to: mapOf(toLocalService) }));
+}
+
 /** Registers a service; `definition` is the API's JSON form. */
 export function agentRegisterService(client: HttpClient, definition: JsonRecord): Promise<void> {
   return send(client, "PUT /v1/agent/service/register", { json: definition });

@@ -44,6 +44,16 @@ export async function queryRead(
   return read(client, apiRoute("GET /v1/query/{id}", { id }), { ...options, to });
 }
 
+/** Returns the query that a name selects, with its template rendered. */
+export async function queryExplain(
+  client: HttpClient,
+  name: string,
+  options: ReadOptions = {},
+): Promise<PreparedQuery> {
+  const to = pickOf(wirePreparedQuery.PreparedQueryExplainResponse, { Query: toQuery });
+  return (await call(client, "GET /v1/query/{id}/explain", { ...options, id: name, to })).Query;
+}
+
 /** Runs a query by its id or name. */
 export function queryExecute(
   client: HttpClient,

@@ -15,7 +15,7 @@ import type { ProxyStates } from "../../mesh/proxy-state.ts";
 import type { AgentTls } from "../../runtime/tls/agent-tls.ts";
 import type { AgentCore } from "../agent-core.ts";
 import { openAudit, type AuditDeps } from "../audit.ts";
-import { dnsDomains, openDns, type DnsService } from "./dns.ts";
+import { dnsDomains, type DnsService } from "./dns.ts";
 import type { ListenerCertificateDeps } from "../certificates/listener-certificate.ts";
 import type { GrpcListeners } from "./grpc.ts";
 import { openListeners, type HttpListeners } from "./http.ts";
@@ -24,6 +24,7 @@ import type { ProcessHost } from "../process-host.ts";
 export interface ClientListenerDeps {
   readonly host: ProcessHost;
   readonly app: App;
+  readonly dns: DnsService;
   readonly config: Config;
   readonly core: AgentCore;
   readonly agent: Agent;
@@ -32,7 +33,6 @@ export interface ClientListenerDeps {
   readonly metrics: Metrics;
   readonly permits: RepeatPermits | undefined;
   readonly retention: Retention;
-  random(limit: number): number;
 }
 
 export interface ClientListeners {
@@ -44,7 +44,7 @@ export interface ClientListeners {
 
 /** Opens all listeners or none. Rejects if an address cannot be bound or a certificate is invalid. */
 export async function openClientListeners(deps: ClientListenerDeps): Promise<ClientListeners> {
-  const { host, app, config, core, agent, log } = deps;
+  const { host, app, config, core, agent, dns, log } = deps;
   const opened: { close(): Promise<void> }[] = [];
   const close = async (): Promise<void> => {
     for (const one of opened.splice(0).reverse()) await one.close();
@@ -63,19 +63,8 @@ export async function openClientListeners(deps: ClientListenerDeps): Promise<Cli
       core.attachAudit?.(audit);
     }
 
-    const dns = await openDns({
-      config,
-      rpc: core.rpc,
-      cache: agent.cache,
-      retention: deps.retention,
-      net: host.net,
-      clock: host.clock,
-      log,
-      metrics: deps.metrics,
-      token: () => agent.tokens.dns,
-      random: (limit) => deps.random(limit),
-    });
     opened.push(dns);
+    await dns.listen();
 
     const grpc = await openGrpc(deps, { dns, audit });
     opened.push(grpc);

@@ -1,5 +1,6 @@
 /** The catalog: nodes, services and checks of a whole datacenter. */
 import * as codes from "../../domain/errors/codes.ts";
+import { DnsExplanation } from "../dns/explanation.ts";
 import { ServiceNode } from "../definitions/service-node.ts";
 import { catalogGatewayServices } from "../rpc/operator-methods.ts";
 import { list, map, ptr } from "../schema/collections.ts";
@@ -31,7 +32,7 @@ import {
   serviceSummaryDetails,
   stickyDetails,
 } from "./details/services.ts";
-import { keylessArea, flag, plain, text, texts } from "./operation.ts";
+import { keylessArea, flag, plain, required, text, texts } from "./operation.ts";
 import {
   cached,
   centralConfig,
@@ -307,6 +308,31 @@ export const explainApi = keylessArea("Service ownership", "A Proconsul extensio
     },
   },
 });
+
+export const dnsApi = keylessArea(
+  "DNS",
+  "A Proconsul extension; see [DNS](../build/dns.md#troubleshooting).",
+  {
+    "/v1/agent/dns/explain": {
+      GET: {
+        summary:
+          "Resolves a name as this agent's DNS server does, and reports why it fails or lacks instances.",
+        details: `It also needs read access to the service, node or prepared query that the name refers to. Instances that the token
+may not read count as absent. Reverse lookups, and names that go to a recursor, get status 400.`,
+        permissions: ["agent:read"],
+        tenancy: "cluster",
+        query: {
+          name: required(text("A DNS name, or a service's name without dots. Required.")),
+          type: text(
+            "`A`, `AAAA`, `SRV`, `TXT` or `ANY`. Default: `SRV` if the name begins with `_`, or else `A`.",
+          ),
+        },
+        response: DnsExplanation,
+        example: "curl 'http://127.0.0.1:8500/v1/agent/dns/explain?name=web.service.consul'",
+      },
+    },
+  },
+);
 
 const shortRows = "Returns summary rows, as in the [change stream](../build/watches.md#change-stream).";
 const lists = { ...reads, ...peer, ...filter, ...pages } as const;

@@ -13,7 +13,7 @@ import {
 } from "./agent.ts";
 import { aclExplainApi, aclRecordApi } from "./acl-explain.ts";
 import { activityApi } from "./activity.ts";
-import { catalogApi, explainApi, healthApi, uiApi, uiMetricsApi } from "./catalog.ts";
+import { catalogApi, dnsApi, explainApi, healthApi, uiApi, uiMetricsApi } from "./catalog.ts";
 import { agentCaApi, caApi } from "./connect-ca.ts";
 import { coordinateApi, keyringApi, operatorApi, snapshotApi, statusApi } from "./cluster.ts";
 import { configEntryApi } from "./config-entries.ts";
@@ -72,6 +72,7 @@ const table = [
   healthHistoryApi,
   activityApi,
   explainApi,
+  dnsApi,
   aclExplainApi,
   aclRecordApi,
   queryApi,

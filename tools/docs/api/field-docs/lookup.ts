@@ -9,6 +9,7 @@ import { acl } from "./acl.ts";
 import { catalog } from "./catalog.ts";
 import { cluster } from "./cluster.ts";
 import { common } from "./common.ts";
+import { dns } from "./dns.ts";
 import { external } from "./external.ts";
 import { gateways } from "./gateways.ts";
 import { mesh } from "./mesh.ts";
@@ -36,6 +37,7 @@ for (const section of [
   queues,
   overrides,
   joining,
+  dns,
 ]
   .join("")
   .split("\n[")

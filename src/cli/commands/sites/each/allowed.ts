@@ -24,7 +24,7 @@ export const allowedCommands: ReadonlyMap<string, Allowance> = new Map([
     operator feature get, operator feature list, operator raft list-peers, operator security,
     operator usage instances, peering exported-services, peering list, peering read, queue dead, queue status, rtt,
     services explain, services exported-services, services imported-services, services overrides, top,
-    troubleshoot route`,
+    troubleshoot dns, troubleshoot route`,
   ),
   ["health min-healthy", { kind: "read", refusedFlags: ["percent"] }],
   ["maint", { kind: "read", refusedFlags: ["enable", "disable"] }],
