@@ -1,16 +1,26 @@
 import { describe, expect, test } from "bun:test";
 import { runFake } from "./testing/fake-host.ts";
-import { registry } from "./registry.ts";
+import { commandsByTask } from "./help/tasks.ts";
+import { childrenOf, registry } from "./registry.ts";
 
 describe("without a command to run", () => {
   test("no arguments prints the overview to stderr and exits 127", async () => {
     const { exit, stdout, stderr } = await runFake([]);
     expect({ exit, stdout }).toEqual({ exit: 127, stdout: "" });
     expect(stderr).toStartWith(
-      "Usage: proconsul [--version] [--help] <command> [<args>]\n\nAvailable commands are:\n    acl ",
+      "Usage: proconsul [--version] [--help] <command> [<args>]\n\nAvailable commands are:\n  Run agents:\n    agent ",
     );
     expect(stderr).toContain("    kv              Reads and writes the key-value store\n");
     expect(stderr).not.toContain("list-peers");
+  });
+
+  test("a script finds each command once in the overview, indented by four and before any blank line", async () => {
+    const { stdout } = await runFake(["--help"]);
+    const list = stdout.split("\n\n")[1] ?? "";
+    const listed = (text: string): string[] => text.match(/(?<=^ {4})\S+/gmu) ?? [];
+    expect(listed(list).toSorted()).toEqual(childrenOf("").map(({ name }) => name));
+    expect(listed(stdout)).toEqual(listed(list));
+    expect(Object.values(commandsByTask).flat()).toEqual(listed(list));
   });
 
   test("an unknown command is named before the overview", async () => {

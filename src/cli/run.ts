@@ -10,16 +10,27 @@ import { withoutUrlSecrets } from "../lib/text/secret-text.ts";
 import { countChildArguments, splitCommandLine, type CommandLine } from "./command-line.ts";
 import { installFlag, uninstallFlag } from "./completion/flags.ts";
 import type { Command } from "./command.ts";
+import { commandsByTask } from "./help/tasks.ts";
 import type { CliHost, OutputSink } from "./host.ts";
 import { loadCommand } from "./load-command.ts";
 import { childrenOf, findEntry, isGroupName, lastWord } from "./registry.ts";
 import type { RegistryEntry } from "./registry-entry.ts";
 import { guardTerminal } from "./output/terminal.ts";
 
-function renderEntries(title: string, entries: readonly RegistryEntry[]): string {
-  const width = Math.max(0, ...entries.map((entry) => lastWord(entry).length));
-  const rows = entries.map((entry) => `    ${lastWord(entry).padEnd(width)}    ${entry.synopsis}\n`);
-  return `${title}\n${rows.join("")}`;
+/** Renders a line for each entry, aligned with the `siblings`. */
+function renderRows(entries: readonly RegistryEntry[], siblings = entries): string {
+  const width = Math.max(0, ...siblings.map((entry) => lastWord(entry).length));
+  return entries.map((entry) => `    ${lastWord(entry).padEnd(width)}    ${entry.synopsis}\n`).join("");
+}
+
+/** Has no blank line, at which a script that reads Consul's list would stop. */
+function renderTasks(): string {
+  const all = childrenOf("");
+  const sections = Object.entries(commandsByTask).map(([task, names]) => {
+    const entries = all.filter(({ name }) => names.includes(name));
+    return `  ${task}:\n${renderRows(entries, all)}`;
+  });
+  return sections.join("");
 }
 
 /** Follows the list, where a short terminal still shows it. Scripts take lines indented by four for commands. */
@@ -31,20 +42,22 @@ function renderFirstSteps(program: string): string {
   When something is wrong:
   $ ${program} operator diagnose      Finds the cluster's problems and remedies
   $ ${program} health service NAME    Shows which instances fail, and why
+  $ ${program} troubleshoot dns NAME  Explains why a name does not resolve
+  $ ${program} activity               Lists what changed, and who changed it
   $ ${program} top                    Shows the heaviest callers
 `;
 }
 
-/** Renders the list of commands under `parent` ("" for top level), with a trailing newline. */
-function renderOverview(programName: string, parent: string): string {
+/** Renders the list of top-level commands, with a trailing newline. */
+function renderOverview(programName: string): string {
   const usage = `Usage: ${programName} [--version] [--help] <command> [<args>]`;
   const footer = `  Run "${programName} help <command>" for its examples and flags.`;
-  return `${usage}\n\n${renderEntries("Available commands are:", childrenOf(parent))}\n${renderFirstSteps(programName)}\n${footer}\n`;
+  return `${usage}\n\nAvailable commands are:\n${renderTasks()}\n${renderFirstSteps(programName)}\n${footer}\n`;
 }
 
 function renderPage(page: string, name: string): string {
   const children = childrenOf(name);
-  return children.length === 0 ? `${page}\n` : `${page}\n\n${renderEntries("Subcommands:", children)}`;
+  return children.length === 0 ? `${page}\n` : `${page}\n\nSubcommands:\n${renderRows(children)}`;
 }
 
 /** Reports an unknown command. `list` follows unless there is better advice. */
@@ -100,7 +113,7 @@ async function runLine(argv: readonly string[], host: CliHost): Promise<number> 
   const line = splitLine(argv);
   if (line.versionWanted) return (await import("./commands/version.ts")).versionCommand.run([], host);
   if (line.name === "" && line.helpWanted) {
-    host.stdout.write(renderOverview(host.programName, ""));
+    host.stdout.write(renderOverview(host.programName));
     return 0;
   }
 
@@ -117,7 +130,7 @@ async function runLine(argv: readonly string[], host: CliHost): Promise<number> 
 
   const entry = findEntry(line.name);
   if (entry === undefined) {
-    const overview = renderOverview(host.programName, "");
+    const overview = renderOverview(host.programName);
     if (line.name === "") host.stderr.write(overview);
     else await reportUnknown(host, { parent: "", words: [line.name, ...line.argv] }, overview);
     return 127;

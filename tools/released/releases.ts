@@ -6,6 +6,19 @@ export const lastRelease: Release = {
   tests: 1008,
   failures: [
     {
+      suite: "src/cli/help/hints",
+      reason: "The overview named five first steps. It now names seven.",
+      tests: { "--help names first steps that exist": "Received length: 7" },
+    },
+    {
+      suite: "src/cli/run",
+      reason: "The overview listed the commands by name. It now groups them by task.",
+      tests: {
+        "without a command to run > no arguments prints the overview to stderr and exits 127":
+          "Available commands are",
+      },
+    },
+    {
       suite: "test/cli/json-output",
       reason: "A cluster could go back to 1.0.0-rc.4, which is two releases behind.",
       tests: {

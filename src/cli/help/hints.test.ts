@@ -6,7 +6,7 @@ import { flagAdvice } from "./guessed-flags.ts";
 
 test("--help names first steps that exist", async () => {
   const steps = [...(await runFake(["--help"])).stdout.matchAll(/\$ proconsul ([a-z]+(?: [a-z]+)?)/gu)];
-  expect(steps).toHaveLength(5);
+  expect(steps).toHaveLength(7);
   for (const [, name = ""] of steps) {
     expect((await runFake([...name.split(" "), "-help"])).stdout).toStartWith(`Usage: proconsul ${name} `);
   }
