@@ -350,6 +350,7 @@ describe("a restricted caller", () => {
   const names = [
     "secret",
     "secrel",
+    "SECRET",
     "v1.secret.service.consul",
     "hideout.node.consul",
     "secret.service.team.ns.consul",

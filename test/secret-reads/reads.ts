@@ -131,7 +131,9 @@ function samplesOf(ids: Ids, name: string): Readonly<Record<string, Sample>> {
     "/v1/health/history": { queries: [`service=${name}`, `node=${name}`] },
     "/v1/health/floors": { queries: [`service=${name}`] },
     "/v1/explain/service/{node}/{id}": { at: `${name}/${name}` },
-    "/v1/agent/dns/explain": { queries: [`name=${name}`, `name=${name}.node.consul&type=ANY`] },
+    "/v1/agent/dns/explain": {
+      queries: [`name=${name}`, `name=x.${name}.service.consul`, `name=${name}.node.consul&type=ANY`],
+    },
     "/v1/acl/explain": { queries: [`right=key:read&name=${name}&accessor=${ids.token}`] },
     "/v1/acl/record/{accessor}": { at: ids.token },
     "/v1/query/{id}": { at: ids.query },

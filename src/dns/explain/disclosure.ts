@@ -16,13 +16,12 @@ export interface Target {
   readonly Peer: string;
 }
 
-/** Throws `PermissionDeniedError`. Rules are case-sensitive and DNS is not, so the spelling in `name` counts too. */
-export function requireTarget(caller: Authorizer, { Lookup, Subject, ...where }: Target, name: string): void {
+/** Throws `PermissionDeniedError`. Rules are case-sensitive and DNS is not, so lower case counts too. */
+export function requireTarget(caller: Authorizer, { Lookup, Subject, ...where }: Target): void {
   if (Subject === "" || Lookup === "role") return;
   const authorizer = peerAuthorizer(caller.in(where.Namespace), where.Peer);
   const permission = Lookup === "node" || Lookup === "query" ? (`${Lookup}:read` as const) : "service:read";
-  const at = name.toLowerCase().indexOf(Subject);
-  if (probing(authorizer).may(permission, name.slice(at, at + Subject.length))) return;
+  if (probing(authorizer).may(permission, Subject.toLowerCase())) return;
   if (!authorizer.may(permission, Subject)) throw permissionDenied(authorizer, permission, Subject);
 }
 

@@ -73,8 +73,8 @@ export async function explainName(
   }
 
   const lookup = parseLookup(name.slice(0, -Domain.length), type, settings.preferNamespace);
-  const target = targetOf(lookup, settings);
-  requireTarget(authorizer, target, Name);
+  const target = targetOf(lookup, Name, settings);
+  requireTarget(authorizer, target);
 
   const runs = await resolveThrice(deps, request, { name: Name, type, class: classInternet });
   const [first] = runs.caller.reads;
@@ -119,7 +119,12 @@ async function resolveThrice(
   return { listener, uncached, caller };
 }
 
-function targetOf(lookup: Lookup, settings: DnsSettings): Target & { readonly Datacenter: string } {
+/** Spells the subject as `name` does. */
+function targetOf(
+  lookup: Lookup,
+  name: string,
+  settings: DnsSettings,
+): Target & { readonly Datacenter: string } {
   const where: {
     readonly namespace?: string;
     readonly datacenter?: string | undefined;
@@ -136,9 +141,10 @@ function targetOf(lookup: Lookup, settings: DnsSettings): Target & { readonly Da
     query,
     role,
   }: Partial<Record<"kind" | "service" | "node" | "query" | "role", string>> = lookup;
+  const subject = service ?? node ?? query ?? role ?? "";
   return {
     Lookup: lookup.kind === "service" && lookup.variant !== "plain" ? lookup.variant : lookup.kind,
-    Subject: service ?? node ?? query ?? role ?? "",
+    Subject: new RegExp(RegExp.escape(subject), "iu").exec(name)?.[0] ?? subject,
     Namespace: where.namespace ?? "",
     Datacenter: where.datacenter ?? settings.datacenter,
     Peer: where.peer ?? "",

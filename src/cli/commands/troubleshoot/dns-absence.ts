@@ -43,7 +43,8 @@ export async function findAbsence(inquiry: Inquiry): Promise<readonly Finding[]>
   return [await noRecord(inquiry), ...(Lookup === "node" ? [] : await run([deniedRegistrations]))];
 }
 
-const isSubject = ({ lookup }: Inquiry, name: string): boolean => name.toLowerCase() === lookup.Subject;
+const isSubject = ({ lookup }: Inquiry, name: string): boolean =>
+  name.toLowerCase() === lookup.Subject.toLowerCase();
 const timeText = (ms: number): string => new Date(ms).toISOString().replace(/\.\d+/u, "");
 
 async function localRegistration(inquiry: Inquiry): Promise<readonly Finding[]> {
