@@ -26,6 +26,7 @@ const answersShownMax = 10;
 
 export const troubleshootDnsCommand = defineCommand({
   usage: "troubleshoot dns [options] NAME",
+  writes: "nothing",
   about: `Resolves a name as the agent's DNS server does, and explains why it fails or lacks instances.
 
     $ {program} troubleshoot dns web
