@@ -3,9 +3,16 @@
  * that are already stored, replicated or in `config_entries.bootstrap` still load.
  */
 import type { ServiceRoute } from "../../wire/structs/config/chain.ts";
+import type { UpstreamConfig } from "../../wire/structs/config/defaults.ts";
 import type { ConfigEntry } from "../../wire/structs/config/entry.ts";
-import type { HTTPMatch, HTTPRoute, HTTPRouteRule } from "../../wire/structs/config/gateway-routes.ts";
+import type {
+  HTTPMatch,
+  HTTPRoute,
+  HTTPRouteRule,
+  RouteTarget,
+} from "../../wire/structs/config/gateway-routes.ts";
 import { first, type Problems } from "../../wire/structs/config/rules/problems.ts";
+import { balancerProblems, outlierProblems } from "./clusters.ts";
 import {
   conditionProblems,
   headerChangeProblems,
@@ -17,11 +24,45 @@ import { jwtProviderProblems } from "./jwt-provider.ts";
 
 /** Returns the first such setting of a valid entry, with its place. */
 export function envoyProblem(entry: ConfigEntry): string | undefined {
-  const [problem] = problemsOf(entry);
+  const [problem] = [...first(listenerProblems(entry)), ...first(clusterProblems(entry))];
   return problem;
 }
 
-function problemsOf(entry: ConfigEntry): Problems {
+/** Returns the reason why a stored route cannot be served. A cluster's setting is none, since proxies omit it. */
+export function listenerProblem(entry: ConfigEntry): string | undefined {
+  const [problem] = listenerProblems(entry);
+  return problem;
+}
+
+function* clusterProblems(entry: ConfigEntry): Problems {
+  if (entry.Kind === "service-resolver") yield* first(balancerProblems(entry.LoadBalancer), "LoadBalancer, ");
+  if (entry.Kind === "service-defaults" && entry.UpstreamConfig !== null) {
+    const { Defaults, Overrides } = entry.UpstreamConfig;
+    if (Defaults !== null) yield* first(upstreamProblems(Defaults), "UpstreamConfig.Defaults, ");
+    yield* inEach("UpstreamConfig.Overrides", Overrides, upstreamProblems);
+  }
+  if (entry.Kind === "ingress-gateway" || entry.Kind === "api-gateway") {
+    yield* first(outlierProblems(entry.Defaults), "Defaults, ");
+  }
+  if (entry.Kind === "ingress-gateway") {
+    yield* inEach("Listeners", entry.Listeners, ({ Services }) =>
+      inEach("Services", Services, outlierProblems),
+    );
+  }
+  if (entry.Kind === "http-route") yield* inEach("Rule", entry.Rules, targetProblems);
+  if (entry.Kind === "tcp-route") yield* targetProblems(entry);
+}
+
+function* upstreamProblems(upstream: UpstreamConfig): Problems {
+  yield* outlierProblems(upstream);
+  yield* outlierProblems(upstream.Limits);
+}
+
+function targetProblems({ Services }: { readonly Services: readonly RouteTarget[] | null }): Problems {
+  return inEach("Service", Services, ({ Limits }) => outlierProblems(Limits));
+}
+
+function listenerProblems(entry: ConfigEntry): Problems {
   if (entry.Kind === "jwt-provider") return jwtProviderProblems(entry);
   if (entry.Kind === "http-route") return httpRouteProblems(entry);
   if (entry.Kind === "service-router") return inEach("Route", entry.Routes, routeProblems);

@@ -2,6 +2,7 @@
 import type { HTTPHeaderModifiers } from "../../wire/structs/config/common.ts";
 import type { LoadBalancer, ServiceRoute } from "../../wire/structs/config/chain.ts";
 import type { CompiledDiscoveryChain, DiscoveryGraphNode } from "../../wire/structs/discovery-chain.ts";
+import { hashPolicyProblem, type HashPolicy } from "../envoy-rules/clusters.ts";
 import { conditionProblems, headerChangeProblem, type HeaderChanges } from "../envoy-rules/http.ts";
 import { clusterOfTarget } from "./names.ts";
 import { durationOfNs, type Message } from "./proto.ts";
@@ -177,14 +178,15 @@ function added({ Add, Set }: HTTPHeaderModifiers): readonly Message[] {
 export function hashPolicyFields(balancer: LoadBalancer | null): Message {
   const isByHash = balancer?.Policy === "ring_hash" || balancer?.Policy === "maglev";
   if (!isByHash) return {};
-  const hashPolicy = (balancer.HashPolicies ?? []).map((policy) => ({
+  const usable = (balancer.HashPolicies ?? []).filter((policy) => hashPolicyProblem(policy) === undefined);
+  const hashPolicy = usable.map((policy) => ({
     ...hashSource(policy),
     ...(policy.Terminal ? { terminal: true } : {}),
   }));
   return hashPolicy.length === 0 ? {} : { hashPolicy };
 }
 
-function hashSource(policy: NonNullable<LoadBalancer["HashPolicies"]>[number]): Message {
+function hashSource(policy: HashPolicy): Message {
   if (policy.SourceIP) return { connectionProperties: { sourceIp: true } };
   const { FieldValue: name, CookieConfig: cookie } = policy;
   if (policy.Field === "header") return { header: { headerName: name } };

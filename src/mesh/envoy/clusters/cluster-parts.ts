@@ -1,6 +1,7 @@
 /** Common Envoy cluster fields. */
 import type { UpstreamConfig } from "../../../wire/structs/config/defaults.ts";
 import type { LoadBalancer } from "../../../wire/structs/config/chain.ts";
+import { ringProblem, type RingSizes } from "../../envoy-rules/clusters.ts";
 import { durationOfNs, typed, type Message } from "../proto.ts";
 
 /** Uses EDS with panic mode disabled, so unhealthy endpoints never get traffic. */
@@ -54,7 +55,8 @@ export function outlierDetectionFields(
   const configured = check?.MaxEjectionPercent ?? (hasFailover ? 100 : defaultEjectionPercent);
   const maxEjectionPercent = mayEjectAll ? 100 : configured;
   if (check === null) return { outlierDetection: { maxEjectionPercent } };
-  const { Interval, EnforcingConsecutive5xx, BaseEjectionTime } = check;
+  const { Interval, EnforcingConsecutive5xx } = check;
+  const ejectionNs = check.BaseEjectionTime ?? 0;
   const consecutive5xx = check.Consecutive5xx || check.MaxFailures;
   const gatewayFailures = check.ConsecutiveGatewayFailure ?? 0;
   const gatewayPercent = check.EnforcingConsecutiveGatewayFailure;
@@ -66,7 +68,7 @@ export function outlierDetectionFields(
       ...(gatewayPercent === null ? {} : { enforcingConsecutiveGatewayFailure: gatewayPercent }),
       ...(EnforcingConsecutive5xx === null ? {} : { enforcingConsecutive5xx: EnforcingConsecutive5xx }),
       maxEjectionPercent,
-      ...(BaseEjectionTime === null ? {} : { baseEjectionTime: durationOfNs(BaseEjectionTime) }),
+      ...(ejectionNs <= 0 ? {} : { baseEjectionTime: durationOfNs(ejectionNs) }),
     },
   };
 }
@@ -79,17 +81,29 @@ const policies: Readonly<Record<string, string>> = {
   maglev: "MAGLEV",
 };
 
+/** Omits the settings that are unset, and the stored ones that Envoy refuses. */
 export function loadBalancerFields(balancer: LoadBalancer | null): Message {
   const lbPolicy = policies[balancer?.Policy ?? ""];
   if (balancer === null || lbPolicy === undefined) return {};
   const { LeastRequestConfig: least, RingHashConfig: ring } = balancer;
   return {
     lbPolicy,
-    ...(lbPolicy === "LEAST_REQUEST" && least !== null
+    ...(lbPolicy === "LEAST_REQUEST" && least !== null && least.ChoiceCount > 1
       ? { leastRequestLbConfig: { choiceCount: least.ChoiceCount } }
       : {}),
-    ...(lbPolicy === "RING_HASH" && ring !== null
-      ? { ringHashLbConfig: { minimumRingSize: ring.MinimumRingSize, maximumRingSize: ring.MaximumRingSize } }
+    ...(lbPolicy === "RING_HASH" && ring !== null && ringProblem(ring) === undefined
+      ? { ringHashLbConfig: ringFields(ring) }
       : {}),
+  };
+}
+
+const defaultRingSizeMin = 1024;
+
+function ringFields({ MinimumRingSize: min, MaximumRingSize: max }: RingSizes): Message {
+  // Envoy refuses a maximum below its own default minimum.
+  const minimumRingSize = min === 0 && max < defaultRingSizeMin ? max : min;
+  return {
+    ...(minimumRingSize === 0 ? {} : { minimumRingSize }),
+    ...(max === 0 ? {} : { maximumRingSize: max }),
   };
 }

@@ -81,7 +81,7 @@ function* upstreamLimitProblems(upstream: UpstreamConfig): Problems {
   yield* balanceProblems("outbound", upstream.BalanceOutboundConnections);
 }
 
-function* passiveCheckProblems(check: NonNullable<UpstreamConfig["PassiveHealthCheck"]>): Problems {
+export function* passiveCheckProblems(check: NonNullable<UpstreamConfig["PassiveHealthCheck"]>): Problems {
   const isShare = (value: number | null): boolean => value === null || value <= 100;
   const start = "passive health check";
   if (check.Interval < 0) yield `${start} interval cannot be negative`;
