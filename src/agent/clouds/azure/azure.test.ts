@@ -147,7 +147,7 @@ test("Azure Arc's challenge is answered with a key of its agent, and with no oth
   expect(await rejection(discoverAddresses(short, remote))).toThrow("unexpected key file");
 });
 
-/** Files made by OpenSSL 3 for one throwaway key, with the password "test". */
+/** Files made by OpenSSL 3 for one throwaway key, with the password "test" unless they are named `unicode`. */
 const fixture = (name: string): string =>
   readFileSync(new URL(`../testdata/${name}`, import.meta.url), "latin1");
 
@@ -181,6 +181,24 @@ test.each([
   const wrong = fakeCloudHost(withCertificate(name, prefix, "wrong"));
   expect(await rejection(discoverAddresses(short, wrong))).toThrow("or the password is wrong");
 });
+
+test.each(["client-aes-unicode.pfx", "client-legacy-unicode.pfx"])(
+  "%s opens with its non-ASCII password",
+  async (name) => {
+    const world = (password: string): CloudWorld => withCertificate(name, "AZURE_CERTIFICATE", password);
+    const password = "pä密😀";
+    expect(await discoverAddresses(short, fakeCloudHost(world(password)))).toHaveLength(3);
+
+    // The MAC's salt precedes the four bytes of its iteration count.
+    const intact = fixture(name);
+    const damaged = `${intact.slice(0, -8)}0000${intact.slice(-4)}`;
+    for (const wrong of [world("pä密"), { ...world(password), files: { "/c": damaged } }]) {
+      expect(await rejection(discoverAddresses(short, fakeCloudHost(wrong)))).toThrow(
+        "or the password is wrong",
+      );
+    }
+  },
+);
 
 test("all pages are read despite throttling, an expiring token and a port in nextLink", async () => {
   const host = mockAzure({ pages: 4, tokenSeconds: 25, readIntervalSeconds: 10 });
