@@ -311,6 +311,16 @@ test.each([true, false])(
   },
 );
 
+test("the deletion of an AWS CA is still requested if it cannot be disabled", async () => {
+  using world = new World();
+  const secondary = await world.start("aws-pca", { DeleteOnExit: true }, await world.start("consul"));
+  world.deniedAction = "UpdateCertificateAuthority";
+
+  await secondary.configure({});
+  expect(world.deletions()).toEqual(["DeleteCertificateAuthority"]);
+  expect(world.warnings).toEqual([expect.stringContaining("failed to disable PCA")]);
+});
+
 test("a leader that is deposed before its write stores and deletes nothing", async () => {
   using world = new World();
   const ca = await world.start("vault", world.paths("root", "leaves"));

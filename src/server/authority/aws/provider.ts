@@ -132,7 +132,10 @@ export class AwsProvider implements CaProvider {
     try {
       // The state has the active CA's ARN, whether the settings name it or have inherited it.
       if (!this.#settings.deletesOnExit || state?.[arnKey] === this.#arn) return;
-      await this.#call("UpdateCertificateAuthority", { Status: "DISABLED" });
+      // AWS deletes a pending or expired CA, although it cannot disable one.
+      await this.#call("UpdateCertificateAuthority", { Status: "DISABLED" }).catch((error: unknown) =>
+        this.#deps.log.warn("failed to disable PCA", { pca: this.#arn, error: messageOf(error) }),
+      );
       await this.#call("DeleteCertificateAuthority", { PermanentDeletionTimeInDays: 7 });
     } catch (error) {
       this.#deps.log.error("failed to delete PCA", { pca: this.#arn, error: messageOf(error) });
