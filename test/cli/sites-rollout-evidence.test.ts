@@ -1,5 +1,6 @@
 /** A wave of `sites rollout` passes only on evidence, and its end is remembered. */
 import { describe, expect, test } from "bun:test";
+import { readFileSync } from "node:fs";
 import type { ChildSpec } from "../../src/cli/host.ts";
 import type { Interceptor } from "../support/cli-sites.ts";
 import { after, before, Fleet, freezing, isChange, never } from "../support/rollout-fleet.ts";
@@ -333,4 +334,19 @@ describe("-gate-command", () => {
     expect(JSON.stringify(await fleet.values())).not.toContain("ask");
     expect((await fleet.rollOut("good")).stderr).toContain("Pass it again");
   });
+});
+
+test("the manual's token for sites status reads the record of a roll-out, but no overwritten value", async () => {
+  const manual = readFileSync(new URL("../../docs/operate/many-sites.md", import.meta.url), "utf8");
+  const [, rules = ""] = /-name=sites -rules='([^']+)'/u.exec(manual) ?? [];
+  const fleet = await Fleet.start();
+  await fleet.rollOut("good", { intercept: freezing("nyc") });
+  const { ams } = fleet.sites;
+  const keys = Object.keys(await ams.values());
+  expect(keys).toContainEqual(expect.stringContaining("/.rollout-"));
+
+  const readable = [];
+  for (const key of keys)
+    if ((await ams.send(`GET kv/${key}`, undefined, rules)).status === 200) readable.push(key);
+  expect(readable).toEqual(["_rollouts/shop/.rollout"]);
 });
