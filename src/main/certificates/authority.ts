@@ -16,6 +16,7 @@ import { systemUuid } from "../../runtime/random.ts";
 import type { CaService } from "../../server/context.ts";
 import type { CaManager } from "../../server/authority/authority.ts";
 import type { PrimaryCaClient } from "../../server/authority/secondary.ts";
+import type { RestoredTargets } from "../../server/snapshot/restored-targets.ts";
 import type { StateStore } from "../../state/store/store.ts";
 import type { CaConfiguration, IssuedCert } from "../../wire/structs/connect-ca.ts";
 import type { ReportedCertificate } from "../../wire/structs/quorum.ts";
@@ -31,6 +32,7 @@ export interface AuthorityDeps {
   readonly store: StateStore;
   /** Client for the primary datacenter's CA. Absent in the primary. */
   readonly primary?: PrimaryCaClient | undefined;
+  readonly restored?: RestoredTargets | undefined;
 }
 
 type AuthorityModule = typeof OpenAuthority;
@@ -129,6 +131,7 @@ export class ServerCa implements CaService {
       initial: initialCaConfig(config.settings),
       uuid: systemUuid,
       primary: this.#deps.primary,
+      restored: this.#deps.restored,
     });
   }
 }

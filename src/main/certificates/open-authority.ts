@@ -18,6 +18,7 @@ import { PrimaryCa } from "../../server/authority/primary.ts";
 import { SecondaryCa, type PrimaryCaClient } from "../../server/authority/secondary.ts";
 import type { OpenProvider } from "../../server/authority/provider.ts";
 import { VaultProvider } from "../../server/authority/vault/provider.ts";
+import type { RestoredTargets } from "../../server/snapshot/restored-targets.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import type { Proposer } from "../../fsm/propose.ts";
 
@@ -34,6 +35,7 @@ export interface OpenAuthorityDeps {
   readonly initial: InitialCaConfig;
   /** Client for the primary datacenter's CA. Absent in the primary. */
   readonly primary?: PrimaryCaClient | undefined;
+  readonly restored?: RestoredTargets | undefined;
   uuid(): string;
   /** Overrides access to external providers; for tests. */
   readonly host?: ExternalHost;
@@ -65,6 +67,7 @@ export function openAuthority(deps: OpenAuthorityDeps): CaManager {
   return new CaManager({
     ...shared,
     role,
+    restored: deps.restored,
     monitoring: deps.monitoring,
     domains: deps.domains ?? [],
     ingressGateway: (name) => readConfigEntry(deps.store, { kind: "ingress-gateway", name }),

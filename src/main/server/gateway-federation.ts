@@ -17,7 +17,7 @@ import { WatchSet } from "../../state/store/watch.ts";
 import { rpcProtocolOf, rpcType } from "../../wire/rpc/rpc-type.ts";
 import { resolveJoinAddresses } from "../gossip/cloud-join.ts";
 import { fromBindAddress } from "../rpc-source.ts";
-import type { Scope } from "../../state/store/scope.ts";
+import type { RootContext } from "../../server/context.ts";
 
 export interface FederationDeps {
   readonly config: Config;
@@ -92,14 +92,15 @@ const defaultGatewayPort = 443;
 export function federateByGateways(
   { net, locator, findGateways: find }: GatewayFederation,
   rpcListener: Pick<RpcListener, "register">,
-  scope: Scope,
+  { store: scope, restored }: Pick<RootContext, "store" | "restored">,
 ): Disposable {
   rpcListener.register(rpcType.gossipPackets, (connection) => net.takePackets(connection));
   rpcListener.register(rpcType.gossipStream, (connection) => net.takeStream(connection));
   let watching: Disposable | undefined;
   const check = (): void => {
     const watch = new WatchSet();
-    locator.update(readFederationStates(scope.recording(watch)).value);
+    const states = readFederationStates(scope.recording(watch)).value;
+    locator.update(states.filter((state) => restored?.hasRow(state) !== true));
     watching = scope.watches.watch(watch, check);
   };
   check();

@@ -158,7 +158,7 @@ async function assemble(
   const handlers = { service, limiter, snapshots, transport, lan, secret, access };
   const rpcListener = openRpcPort(deps, { ...handlers, store, consensus: running.consensus });
   opened.add(() => rpcListener.close());
-  if (federation !== undefined) opened.adopt(federateByGateways(federation, rpcListener, store));
+  if (federation !== undefined) opened.adopt(federateByGateways(federation, rpcListener, running.context));
 
   // Listen last: callers retry a write after a refused connection, but not after a dropped one.
   const listener = await rpcListener.listen(deps.net, config.addresses.rpcBind);

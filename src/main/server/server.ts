@@ -31,7 +31,7 @@ import { StateStore } from "../../state/store/store.ts";
 import { withRecorder } from "../access-control.ts";
 import { loginEndpoints } from "../../server/acl/login.ts";
 import { loginHttp } from "../../runtime/certificates/login-http.ts";
-import { ServerCa } from "../certificates/authority.ts";
+import { ServerCa, type AuthorityDeps } from "../certificates/authority.ts";
 import { initialAutopilot, openAutopilot, openCoordinates, openAclMaintenance, runLeader } from "./leader.ts";
 import { serverAccess } from "./server-access.ts";
 import { primaryLink } from "./datacenter-rpc.ts";
@@ -61,7 +61,7 @@ import { readIndexEndpoint } from "../../server/freshness/read-index.ts";
 import { runLogCleaner } from "../../server/rollback/log-cleaner.ts";
 import { httpMirrorSources } from "../../client/mirrors/mirror-source.ts";
 import { nodeTransports } from "../../runtime/http/transport.ts";
-import type { GatedConsensus } from "../../fsm/propose.ts";
+import { RestoredTargets } from "../../server/snapshot/restored-targets.ts";
 import { loadEndpoint } from "../../server/load/endpoint.ts";
 
 export interface RunningServer {
@@ -87,7 +87,7 @@ export async function startServer(deps: ServerDeps): Promise<RunningServer> {
   const { config, clock, log } = deps;
   const lockDelays = createLockDelays(clock);
   const store = new StateStore(lockDelays, undefined, deps.retention);
-  const { consensus, checkpoints, skipped } = await openEngine(deps, store);
+  const { consensus, checkpoints, skipped, restored } = await openEngine(deps, store);
   const pool = deps.cluster?.pool ?? soloPool(ownMember(deps));
   const settings = serverSettings(deps);
   const replica = { consensus: withFeatureGate(consensus, { pool, settings, store }), store, pool };
@@ -99,10 +99,9 @@ export async function startServer(deps: ServerDeps): Promise<RunningServer> {
   const timers = createSessionTimers({ clock, log, consensus, expire: (id) => expireSession(context, id) });
 
   const { remoteDatacenter, primary } = datacenterClients(deps);
-  const authority = openAuthority(deps, { ...replica, primary });
+  const authority = openAuthority(deps, { ...replica, primary, restored });
   const peering = openPeering(deps, store);
-  const sources = { ...replica, primary, server: (): Rpc => server };
-  const accessible = withRecorder(serverAccess(deps, sources), clock);
+  const accessible = withRecorder(serverAccess(deps, { ...replica, primary, server: () => server }), clock);
 
   const context: RootContext = {
     ...requestPath(consensus, { pool, settings, store, clock }),
@@ -120,6 +119,7 @@ export async function startServer(deps: ServerDeps): Promise<RunningServer> {
     pool,
     coordinates,
     mirrorSources: mirrorSourcesOf(deps),
+    restored,
     joining: deps.joining,
     survey: () => quorum.survey(),
     ...accessible,
@@ -205,7 +205,10 @@ async function openEngine(
   readonly consensus: Engine;
   readonly checkpoints: StateCheckpoints;
   readonly skipped: SkippedCommands;
+  readonly restored: RestoredTargets | undefined;
 }> {
+  // Simulated hosts have no network.
+  const restored = deps.config.devMode && deps.host === undefined ? new RestoredTargets(store) : undefined;
   const checkpoints = new StateCheckpoints(deps.clock);
   const fsm = stateMachine(store);
   if (deps.host?.pausesAtEachYield === true) fsm.pauseEvery(1);
@@ -230,7 +233,8 @@ async function openEngine(
   const consensus = await openConsensus(deps, { machine, store }, stateMachine);
   await skipped.load(consensus.status().lastSnapshotIndex);
   isOpen = true;
-  return { consensus, checkpoints, skipped };
+  restored?.markOpen();
+  return { consensus, checkpoints, skipped, restored };
 }
 
 function mirrorSourcesOf({ host, clock }: ServerDeps): RootContext["mirrorSources"] {
@@ -254,7 +258,7 @@ function openAuthority(
   {
     primary: rpc,
     ...state
-  }: { readonly consensus: GatedConsensus; readonly store: StateStore; readonly primary: Rpc | undefined },
+  }: Pick<AuthorityDeps, "consensus" | "store" | "restored"> & { readonly primary: Rpc | undefined },
 ): ServerCa | undefined {
   const { config, tokens } = deps;
   // Simulated hosts have no keys.

@@ -23,6 +23,7 @@ import { subjectHosts } from "../../wire/x509/certified-hosts.ts";
 import { readLeaf } from "../../wire/x509/read-leaf.ts";
 import type { KeyTools } from "../../wire/x509/keys.ts";
 import { readRequest, type ParsedCsr } from "../../wire/x509/requests.ts";
+import { notDialedText, type RestoredTargets } from "../snapshot/restored-targets.ts";
 import { chainOf, isSignerValid, type Chain } from "./chain.ts";
 import { reportExpiry, type ExpiryDeps } from "./expiry.ts";
 import { checkLeafNames, type NameRules } from "./leaf-names.ts";
@@ -65,6 +66,7 @@ export interface CaManagerDeps
   readonly tools: KeyTools;
   readonly open: (provider: string) => OpenProvider;
   readonly role: CaRole;
+  readonly restored?: RestoredTargets | undefined;
 }
 
 const backoff = { firstMs: 2_000, maxMs: 256_000 };
@@ -129,9 +131,9 @@ export class CaManager {
   }
 
   async #setUp(generation: number, retry: number): Promise<void> {
-    const { log, role, clock } = this.#deps;
+    const { log, clock } = this.#deps;
     try {
-      await this.#change(generation, () => (this.#signing === undefined ? role.initialize() : undefined));
+      await this.#change(generation, () => (this.#signing === undefined ? this.#initialize() : undefined));
       // After a long outage, clients cannot wait an hour for the first renewal.
       if (this.#isSignerInvalid()) await this.#renew(generation);
       if (generation !== this.#generation) return;
@@ -143,6 +145,16 @@ export class CaManager {
       log.error("Failed to initialize Connect CA", { error: messageOf(error) });
       this.#timer = clock.after(backoffMs(backoff, retry), () => void this.#setUp(generation, retry + 1));
     }
+  }
+
+  async #initialize(): Promise<Signing> {
+    const { caStore, role, restored } = this.#deps;
+    const config = caStore.config();
+    if (config !== undefined && config.Provider !== "consul" && restored?.hasRow(config) === true) {
+      const remedy = 'run "connect ca set-config -force-without-cross-signing" with another CA';
+      throw new CaError(notDialedText("an external CA", remedy));
+    }
+    return role.initialize();
   }
 
   #isSignerInvalid(): boolean {

@@ -23,6 +23,7 @@ import { MirrorCommand, type MirrorStatus, type StoredMirror } from "../../wire/
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { RootContext } from "../context.ts";
 import { unlessRefused } from "../refused.ts";
+import { notDialedText } from "../snapshot/restored-targets.ts";
 import { MirrorCore, type Now, type Step } from "./core.ts";
 import { sourceSettings } from "./definition.ts";
 import { boundedFeeds, copiedFeeds, loopProblem, showsRestore, worstHalted } from "./feeds.ts";
@@ -200,8 +201,11 @@ export class MirrorRun {
   }
 
   #open(address: string): MirrorSource {
-    const { mirrorSources } = this.#context;
+    const { mirrorSources, restored } = this.#context;
     if (mirrorSources === undefined) throw new RpcError("this server cannot reach other clusters");
+    if (restored?.hasRow(this.mirror) === true) {
+      throw new RpcError(notDialedText("a mirror's source", "update the mirror"));
+    }
     return mirrorSources(sourceSettings(this.mirror, address));
   }
 

@@ -15,6 +15,7 @@ import { ReplicationMessage, streamResourcesPath } from "../../wire/peering/stre
 import type { Peering } from "../../wire/peering/structs.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { RootContext } from "../context.ts";
+import { notDialedText } from "../snapshot/restored-targets.ts";
 import { dialAddresses } from "./dial-addresses.ts";
 import { dialFirst, type Dialed } from "./dial-first.ts";
 import { targetOf } from "./dialer.ts";
@@ -119,7 +120,7 @@ async function keepStream(deps: PeeringWorkDeps, id: string, signal: AbortSignal
     left = [];
 
     try {
-      const dialed = await dial(deps, dialParams.peering, candidates);
+      const dialed = await dial(deps, dialParams, candidates);
       address = dialed.address;
       left = dialed.others;
       await stream(deps, dialed.connection, { ...dialParams, yieldsTo, signal });
@@ -152,10 +153,13 @@ async function keepStream(deps: PeeringWorkDeps, id: string, signal: AbortSignal
 
 /** Rejects with the last error if no address can be reached. */
 async function dial(
-  { context: { clock }, lines }: PeeringWorkDeps,
-  peering: Peering,
+  { context: { clock, restored }, lines }: PeeringWorkDeps,
+  { peering, secret }: DialParams,
   addresses: readonly string[],
 ): Promise<Dialed<GrpcClientStream>> {
+  if (restored?.hasStreamSecret(secret) === true) {
+    throw new RpcError(notDialedText("a peer", "establish the peering with a new token"));
+  }
   if (peering.PeerID === "") {
     throw new RpcError("expected PeerID to be non empty; the wrong end of peering is being dialed");
   }
