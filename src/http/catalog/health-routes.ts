@@ -1,12 +1,18 @@
 /** `/v1/health/…`. Source: Consul's HTTP API. */
+import { filterSliced } from "../../lib/async/sliced-work.ts";
 import { parseGoBool } from "../../lib/go/bool.ts";
 import { healthApi } from "../../wire/api/catalog.ts";
 import { healthServicesCache } from "../../wire/rpc/cache-types.ts";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
-import { CheckServiceNode, TimedCheckServiceNode } from "../../wire/structs/catalog.ts";
+import {
+  CheckServiceNode,
+  TimedCheckServiceNode,
+  type ServiceSpecificRequest,
+} from "../../wire/structs/catalog.ts";
 import { callCached, serviceArgs } from "./discovery.ts";
 import { withLists } from "../../wire/summaries/lists.ts";
 import { isActive, isHealthy, selectUsable, type FlooredInstances } from "../../wire/summaries/healthy.ts";
+import { tagMatcher } from "../../wire/summaries/tags.ts";
 import { floorHeader } from "./floor-header.ts";
 import { cursorOf } from "../paging.ts";
 import { listResponse } from "../list-response.ts";
@@ -43,8 +49,9 @@ async function instances(
   const codec = request.query.has("timestamps") ? TimedCheckServiceNode : CheckServiceNode;
   const floor = passing && reply.HealthFloor !== null ? floorHeader(reply.HealthFloor) : {};
   const isWan = usesWan(context, args.Datacenter);
+  const found = passing ? await usableInstances(context, reply) : (reply.Nodes ?? []);
   return listResponse(request, context, {
-    shared: passing ? await usableInstances(context, reply) : (reply.Nodes ?? []),
+    shared: appliesMeshTags(args) ? await taggedInstances(context, found, args.ServiceTags ?? []) : found,
     variant: (isWan ? "wan" : "lan") + timedVariant(request),
     headers: { ...metaHeaders(reply), ...cacheHeaders, ...floor },
     write: (writer, row) => codec.writeJson(writer, withLists(isWan ? translateInstance(row) : row)),
@@ -57,6 +64,23 @@ function usableInstances(context: HttpContext, reply: FlooredInstances): Instanc
   const { Nodes, HealthFloor } = reply;
   return renderOnce(context, [Nodes ?? [], isActive(HealthFloor) ? HealthFloor : "passing instances"], () =>
     selectUsable(reply, ({ Checks }) => isHealthy(Checks, true)),
+  );
+}
+
+/** Servers ignore the tags of a mesh lookup. Consul's agents apply them to the queries that they serve by streaming. */
+function appliesMeshTags(args: ServiceSpecificRequest): boolean {
+  if (!args.Connect || !args.TagFilter) return false;
+  return (args.UseCache || args.MinQueryIndex > 0) && args.Source.Node === "" && !args.MergeCentralConfig;
+}
+
+function taggedInstances(
+  context: HttpContext,
+  all: Instances,
+  tags: readonly string[],
+): Instances | Promise<Instances> {
+  const hasTags = tagMatcher(tags);
+  return renderOnce(context, [all, `tags ${JSON.stringify(tags)}`], () =>
+    filterSliced(all, ({ Service }) => Service !== null && hasTags(Service)),
   );
 }
 

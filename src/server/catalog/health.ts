@@ -2,7 +2,7 @@
 import { qualify } from "../../domain/qualified-name.ts";
 import { instancesIndex, metaMatcher, type MetaFilters } from "../../state/catalog/reads.ts";
 import { checksInState, serviceChecks } from "../../state/catalog/health.ts";
-import { tagMatcher } from "../../state/catalog/service-rows.ts";
+import { tagMatcher } from "../../wire/summaries/tags.ts";
 import { PermissionDeniedError, RpcError } from "../../wire/rpc/method.ts";
 import * as methods from "../../wire/rpc/methods.ts";
 import {

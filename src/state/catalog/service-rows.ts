@@ -7,11 +7,11 @@ import {
   startWork,
   type MaybeSliced,
 } from "../../lib/async/sliced-work.ts";
-import type { NodeService } from "../../wire/definitions/service.ts";
 import { gatewaysFor } from "../mesh/gateway-links.ts";
 import { locate } from "../mesh/qualified-reads.ts";
 import { foldName } from "../store/fold-name.ts";
 import type { Scope } from "../store/scope.ts";
+import { tagMatcher } from "../../wire/summaries/tags.ts";
 import { keySeparator } from "../store/table.ts";
 import { catalogTopics, services, type ServiceRow } from "./tables.ts";
 
@@ -134,13 +134,4 @@ export function* forEachRow(
       yield* forEachSliced(services.walkGroup(owner, group, value), visitTagged ?? visit);
     } else services.list(owner, group, value).forEach(visitTagged ?? visit);
   }
-}
-
-/** Returns a test for instances that have all the tags, ignoring case. Its cost grows only with an instance's tags. */
-export function tagMatcher(tags: readonly string[]): (row: NodeService) => boolean {
-  const wanted = new Set(tags.map((tag) => tag.toLowerCase()));
-  return ({ Tags }) => {
-    const found = (Tags ?? []).map((tag) => tag.toLowerCase()).filter((tag) => wanted.has(tag));
-    return found.length >= wanted.size && (wanted.size <= 1 || new Set(found).size === wanted.size);
-  };
 }

@@ -251,7 +251,12 @@ export const healthApi = keylessArea("Health", "Health checks and service health
     GET: {
       ...servedBy(healthServiceNodes),
       summary: "Lists the mesh-capable instances of a service with their nodes and checks.",
-      query: { ...healthy, ...ignoredTags },
+      query: {
+        ...healthy,
+        tag: texts(
+          "Selects by the tags of the proxy, but only with `index` or `cached`, and without `near` or `merge-central-config`. Prefer `filter`.",
+        ),
+      },
       response: list(CheckServiceNode),
     },
   },
