@@ -22,6 +22,7 @@ import {
   text,
   texts,
   integerParameter,
+  unsigned,
 } from "./operation.ts";
 import {
   AgentHost,
@@ -272,6 +273,7 @@ export const agentServiceApi = keylessArea(
         tenancy: "namespace",
         query: { format: text("`text` returns only the status, as plain text.", plain("The status.")) },
         response: AgentServiceHealth,
+        jsonErrors: [404, 429, 503],
       },
     },
     "/v1/agent/health/service/name/{service}": {
@@ -282,6 +284,7 @@ export const agentServiceApi = keylessArea(
         tenancy: "namespace",
         query: { format: text("`text` returns only the status, as plain text.", plain("The status.")) },
         response: list(AgentServiceHealth),
+        jsonErrors: [404, 429, 503],
       },
     },
   },
@@ -371,7 +374,7 @@ export const eventApi = keylessArea(
         summary: "Lists the last 256 events that the agent received.",
         permissions: ["event:read"],
         tenancy: "cluster",
-        query: { name: text("Filters by event name."), ...blocking },
+        query: { name: text("Filters by event name."), ...blocking, index: unsigned(blocking.index) },
         response: list(UserEvent),
       },
     },

@@ -136,6 +136,7 @@ export const operatorApi = keylessArea(
         summary: "Reports the health of all servers. Returns status 429 if any is unhealthy.",
         query: nonBlockingReads,
         response: OperatorHealthReply,
+        jsonErrors: [429],
       },
     },
     "/v1/operator/autopilot/state": {

@@ -45,6 +45,7 @@ import {
   integerParameter,
   recursive,
   required,
+  unsigned,
 } from "./operation.ts";
 import { consistency, datacenter, idempotency, pages, reads } from "./parameters.ts";
 import { parsedRpc, rpc, servedBy } from "./rpc-operation.ts";
@@ -124,7 +125,7 @@ export const kvApi = area(
         details: `${keyWriteDetails}\n\n${coordinationWriteDetails}`,
         query: {
           ...datacenter,
-          flags: integerParameter("An opaque integer stored with the value."),
+          flags: unsigned(integerParameter("An opaque integer stored with the value.")),
           cas: integerParameter(
             "Check-and-set: writes only if the key's `ModifyIndex` equals this value; 0 only creates.",
           ),
@@ -277,6 +278,7 @@ export const txnApi = area(
           description: "A list of operations, or conditions with two branches.",
         },
         response: TxnHttpResponse,
+        jsonErrors: [409],
         example: `curl -X PUT 'http://127.0.0.1:8500/v1/txn' \\
   -d '[{"KV": {"Verb": "set", "Key": "a", "Value": "MQ=="}}, {"KV": {"Verb": "get", "Key": "a"}}]'`,
       },
@@ -298,6 +300,7 @@ export const kvBatchApi = area(
         query: datacenter,
         body: bytesOf("One KV operation per line, in JSON."),
         response: KVBatchResponse,
+        jsonErrors: [409],
         example: `printf '%s\\n' '{"Verb": "set", "Key": "a", "Value": "MQ=="}' '{"Verb": "delete", "Key": "b"}' |
   curl -X PUT --data-binary @- 'http://127.0.0.1:8500/v1/kv-batch'`,
       },

@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
 import { existsSync } from "node:fs";
 import { Validator } from "@seriousme/openapi-schema-validator";
+import { at } from "../../lib/text/json-path.ts";
 import { openApiDocument } from "./openapi.ts";
 import { areas, entriesOf } from "./table.ts";
 
@@ -33,6 +34,8 @@ test("operation IDs are unique", () => {
   expect(names.length).toBe(areas.flatMap(entriesOf).length);
   expect(new Set(names).size).toBe(names.length);
   expect(names).toContain("getKvKey");
+  // Generators derive further methods with these suffixes.
+  expect(names.filter((name) => /(?:Execute|Call|Async)$/u.test(name))).toEqual([]);
 });
 
 test("every body has a schema, or generators would omit its operation", () => {
@@ -70,4 +73,72 @@ test("every fraction has 64 bits", () => {
   expect(new Set(JSON.stringify(openApiDocument("1")).match(/"type":"number"[^}]*/gu))).toEqual(
     new Set(['"type":"number","format":"double"']),
   );
+});
+
+test("every integer has 64 bits", () => {
+  expect(new Set(JSON.stringify(openApiDocument("1")).match(/"integer"[^}]*/gu))).toEqual(
+    new Set(['"integer","format":"int64"', '"integer","format":"uint64","minimum":0']),
+  );
+});
+
+const parametersOf = (path: string, method: string): unknown =>
+  at(openApiDocument("1"), "paths", path, method, "parameters");
+
+test("flags and the index of events are unsigned, since they exceed int64", () => {
+  const schema = { type: "integer", format: "uint64", minimum: 0 };
+  for (const name of ["DirEntry", "KVTxnOp", "KeyVersion"]) {
+    expect(document).toHaveProperty(`components.schemas.${name}.properties.Flags`, schema);
+  }
+  expect(parametersOf("/v1/kv/{key}", "put")).toContainEqual(
+    expect.objectContaining({ name: "flags", schema }),
+  );
+  expect(parametersOf("/v1/event/list", "get")).toContainEqual(
+    expect.objectContaining({ name: "index", schema }),
+  );
+  expect(document).toHaveProperty("paths./v1/event/list.get.responses.200.headers.X-Consul-Index", {
+    schema,
+  });
+});
+
+test("only the operations of a namespace take ns", () => {
+  const ns = { $ref: "#/components/parameters/ns" };
+  expect(parametersOf("/v1/kv/{key}", "get")).toContainEqual(ns);
+  expect(parametersOf("/v1/event/list", "get")).not.toContainEqual(ns);
+});
+
+test("no schema hides a class of java.lang that generated code uses", () => {
+  const used =
+    "Override Object String Boolean Integer Long Double Class Exception Deprecated SuppressWarnings";
+  const schemas = at(document, "components", "schemas") as object;
+  expect(used.split(" ").filter((name) => name in schemas)).toEqual([]);
+});
+
+test.each([
+  ["/v1/txn", "put", "409"],
+  ["/v1/kv-batch", "put", "409"],
+  ["/v1/agent/ready", "get", "503"],
+  ["/v1/operator/autopilot/health", "get", "429"],
+  ["/v1/agent/health/service/id/{id}", "get", "404"],
+  ["/v1/agent/health/service/name/{service}", "get", "503"],
+])("%s %s declares the JSON of status %s", (path, method, status) => {
+  const contentOf = (code: string): unknown =>
+    at(document, "paths", path, method, "responses", code, "content");
+  expect(contentOf(status)).toEqual({
+    "application/json": at(contentOf("200"), "application/json"),
+    "text/plain": { schema: { type: "string" } },
+  });
+});
+
+test("no union has several lists or a map, which generators cannot express", () => {
+  const unions: string[][] = [];
+  const typeOf = (one: unknown): string =>
+    at(one, "anyOf") === undefined ? String(at(one, "type")) : typeOf((at(one, "anyOf") as unknown[])[0]);
+  JSON.stringify(openApiDocument("1"), (name, value: unknown) => {
+    if (name === "anyOf") unions.push((value as unknown[]).map(typeOf).filter((type) => type !== "null"));
+    return value;
+  });
+  const isUnusable = (types: readonly string[]): boolean =>
+    types.length > 1 && (types.includes("object") || types.indexOf("array") !== types.lastIndexOf("array"));
+  expect(unions.length).toBeGreaterThan(100);
+  expect(unions.filter(isUnusable)).toEqual([]);
 });

@@ -4,12 +4,11 @@ import {
   isOpaqueContent,
   isUnionContent,
   type Content,
-  type OpaqueContent,
   type Operation,
   type Parameter,
 } from "./operation.ts";
 import { headerComponents, headersOf } from "./response-headers.ts";
-import { SchemaRegistry } from "./schema-registry.ts";
+import { int64, SchemaRegistry, uint64 } from "./schema-registry.ts";
 import { areas, entriesOf, requiresBody, type Entry } from "./table.ts";
 
 const parameterTypes: Readonly<Record<Parameter["kind"], JsonObject>> = {
@@ -17,12 +16,18 @@ const parameterTypes: Readonly<Record<Parameter["kind"], JsonObject>> = {
   choice: { type: "boolean" },
   text: { type: "string" },
   time: { type: "string" },
-  integer: { type: "integer" },
+  integer: int64,
   duration: { type: "string", examples: ["10s"] },
 };
 
-/** Parameters accepted by every operation. */
+/** Parameters that no operation declares. */
 const common: Readonly<Record<string, JsonObject>> = {
+  ns: {
+    name: "ns",
+    in: "query",
+    description: "Namespace of the request. The default is the token's.",
+    schema: { type: "string" },
+  },
   pretty: {
     name: "pretty",
     in: "query",
@@ -31,6 +36,7 @@ const common: Readonly<Record<string, JsonObject>> = {
   },
 };
 
+const problemContent: JsonObject = { "text/plain": { schema: { type: "string" } } };
 const problem: JsonObject = { $ref: "#/components/responses/problem" };
 
 /** Builds the document. `version` is the Proconsul version. */
@@ -63,7 +69,7 @@ export function openApiDocument(version: string): JsonObject {
       responses: {
         problem: {
           description: "A plain-text error message.",
-          content: { "text/plain": { schema: { type: "string" } } },
+          content: problemContent,
         },
       },
       securitySchemes: { token: { type: "apiKey", in: "header", name: "X-Consul-Token" } },
@@ -83,11 +89,12 @@ function requestSchemaNames(): ReadonlySet<string> {
 function operationOf(entry: Entry, registry: SchemaRegistry): JsonObject {
   const { path, method, operation } = entry;
   const headers = headersOf(entry);
-  const { summary, permissions, query = {}, body, response } = operation;
+  const { summary, permissions, query = {}, body, response, tenancy } = operation;
   const parameters = [
     ...[...path.matchAll(/\{(\w+)\}/g)].map(([, name = ""]) => pathParameter(name)),
     ...Object.entries(query).map(([name, parameter]) => queryParameter(name, parameter)),
     { $ref: "#/components/parameters/pretty" },
+    ...(tenancy === "namespace" ? [{ $ref: "#/components/parameters/ns" }] : []),
   ];
 
   return {
@@ -111,15 +118,28 @@ function operationOf(entry: Entry, registry: SchemaRegistry): JsonObject {
           ? {}
           : { content: contentOf(responsesOf(operation), registry) }),
       },
+      ...jsonErrorsOf(operation, registry),
       "4XX": problem,
       default: problem,
     },
   };
 }
 
-/** `GET /v1/kv/{key}` is `getKvKey`. */
+/** Declares plain text too, since other errors may have the same status. */
+function jsonErrorsOf({ jsonErrors = [], response }: Operation, registry: SchemaRegistry): JsonObject {
+  const description = "A failure, in the form of a success; or a plain-text error message.";
+  return Object.fromEntries(
+    jsonErrors.map((status) => [
+      status,
+      { description, content: { ...contentOf([response], registry), ...problemContent } },
+    ]),
+  );
+}
+
+/** `GET /v1/kv/{key}` is `getKvKey`. No ID ends in `Execute`, which Go's generator appends to each. */
 function operationId(method: string, path: string): string {
-  const words = path.replace(/^\/v1/, "").match(/[a-zA-Z0-9]+/g) ?? [];
+  const named = path.replace(/^\/v1/, "").replace(/\/execute$/, "/result");
+  const words = named.match(/[a-zA-Z0-9]+/g) ?? [];
   return method.toLowerCase() + words.map((word) => word.slice(0, 1).toUpperCase() + word.slice(1)).join("");
 }
 
@@ -127,8 +147,9 @@ function pathParameter(name: string): JsonObject {
   return { name, in: "path", required: true, schema: { type: "string" } };
 }
 
-function queryParameter(name: string, { kind, description, isRepeated, isRequired }: Parameter): JsonObject {
-  const one = parameterTypes[kind];
+function queryParameter(name: string, parameter: Parameter): JsonObject {
+  const { kind, description, isRepeated, isRequired, isUint64 } = parameter;
+  const one = isUint64 === true ? uint64 : parameterTypes[kind];
   return {
     name,
     in: "query",
@@ -152,29 +173,35 @@ function responsesOf({ response, query = {} }: Operation): readonly Content[] {
 }
 
 function contentOf(forms: readonly Content[], registry: SchemaRegistry): JsonObject {
-  const schemas = new Map<string, JsonObject[]>();
-  for (const form of forms) {
-    const media = isOpaqueContent(form) ? form.media : "application/json";
-    const known = schemas.get(media) ?? [];
-    schemas.set(media, known);
-    const schema = isOpaqueContent(form)
-      ? { description: withoutLinks(form.description) }
-      : schemaOf(form, registry);
-    // Several parameters may select the same schema.
-    if (!known.some((one) => JSON.stringify(one) === JSON.stringify(schema))) known.push(schema);
-  }
+  const byMedia = Map.groupBy(forms, (form) => (isOpaqueContent(form) ? form.media : "application/json"));
   return Object.fromEntries(
-    [...schemas].map(([media, all]) => {
-      const [only = {}, ...others] = all;
+    [...byMedia].map(([media, all]) => {
       // Generators omit an operation whose body has no schema.
       if (media.startsWith("text/")) return [media, { schema: { type: "string" } }];
       if (media !== "application/json") return [media, { schema: { type: "string", format: "binary" } }];
-      return [media, { schema: others.length === 0 ? only : { anyOf: all } }];
+      return [media, { schema: unionOf(all, registry) }];
     }),
   );
 }
 
-function schemaOf(content: Exclude<Content, OpaqueContent>, registry: SchemaRegistry): JsonObject {
+/** Avoids the unions that openapi-generator cannot express: several lists, or a map beside another type. */
+function unionOf(contents: readonly Content[], registry: SchemaRegistry): JsonObject {
+  // Several parameters may select the same schema.
+  const schemas = contents.map((one) => schemaOf(one, registry));
+  const [only = {}, ...others] = new Map(schemas.map((one) => [JSON.stringify(one), one])).values();
+  if (others.length === 0) return only;
+
+  const forms = contents.map((one) => ("form" in one ? one.form : undefined));
+  if (forms.some((form) => form?.kind === "map")) {
+    return { description: "Its form depends on the parameters." };
+  }
+  const items = forms.flatMap((form) => (form?.kind === "list" ? [form.item] : []));
+  if (items.length < forms.length) return { anyOf: [only, ...others] };
+  return { anyOf: [{ type: "array", items: unionOf(items, registry) }, { type: "null" }] };
+}
+
+function schemaOf(content: Content, registry: SchemaRegistry): JsonObject {
+  if (isOpaqueContent(content)) return { description: withoutLinks(content.description) };
   if (!isUnionContent(content)) return registry.schemaOf(content);
   const one = registry.schemaOfSeveral(content);
   return content.isList ? { type: "array", items: one } : one;

@@ -24,6 +24,8 @@ export interface Parameter<Kind extends ParameterKind = ParameterKind> {
   /** May be given several times. */
   readonly isRepeated?: true;
   readonly isRequired?: true;
+  /** The integer is unsigned, and may exceed `int64`. */
+  readonly isUint64?: true;
   /** The flag destroys data, so a value that is neither true nor false is rejected. */
   readonly isDestructive?: true;
   /** Limits a write, so an operation with `hasStrictQuery` rejects an empty, zero or repeated value. */
@@ -61,6 +63,10 @@ export const integerParameter = (description: string, response?: Content): Param
 export const duration = (description: string): Parameter<"duration"> => ({ kind: "duration", description });
 export const time = (description: string): Parameter<"time"> => ({ kind: "time", description });
 export const required = <P extends Parameter>(parameter: P): P => ({ ...parameter, isRequired: true });
+export const unsigned = (parameter: Parameter<"integer">): Parameter<"integer"> => ({
+  ...parameter,
+  isUint64: true,
+});
 export const narrowing = <P extends Parameter>(parameter: P): P => ({ ...parameter, isNarrowing: true });
 export const destructive = (parameter: Parameter<"flag">): Parameter<"flag"> => ({
   ...parameter,
@@ -161,6 +167,8 @@ export interface Operation {
   readonly hasStrictQuery?: true;
   readonly body?: Content;
   readonly response: Content;
+  /** Error statuses whose body has the form of `response`. */
+  readonly jsonErrors?: readonly number[];
   /** Status 404 with an empty body means that the resource does not exist. */
   readonly mayBeAbsent?: true;
   /** Example shell command. */

@@ -28,6 +28,7 @@ export const quorumApi = keylessArea(
         permissions: [],
         tenancy: "cluster",
         response: ReadyVerdict,
+        jsonErrors: [503],
         example: "curl http://127.0.0.1:8500/v1/agent/ready",
       },
     },

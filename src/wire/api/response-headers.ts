@@ -1,5 +1,6 @@
 /** The headers of successful responses, for the OpenAPI document. Each may be absent. */
 import type { JsonObject } from "../schema/codec.ts";
+import { int64, uint64 } from "./schema-registry.ts";
 import type { Entry, TablePath } from "./table.ts";
 
 interface ResponseHeader {
@@ -138,7 +139,7 @@ export function headerComponents(): JsonObject {
   return Object.fromEntries(
     Object.entries(responseHeaders).map(([name, { type, description }]) => [
       name,
-      { description, schema: type === "integer" ? { type, format: "int64" } : { type } },
+      { description, schema: type === "integer" ? int64 : { type } },
     ]),
   );
 }
@@ -153,7 +154,9 @@ export function headersOf({ method, path, operation: { query = {}, rpc } }: Entr
   return Object.fromEntries(
     [...names, ...Object.keys(rpc?.headers ?? {})].map((name) => [
       name,
-      { $ref: `#/components/headers/${name}` },
+      name === "X-Consul-Index" && query["index"]?.isUint64 === true
+        ? { schema: uint64 }
+        : { $ref: `#/components/headers/${name}` },
     ]),
   );
 }

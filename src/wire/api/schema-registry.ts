@@ -6,14 +6,20 @@ import { bareName } from "../schema/struct.ts";
 
 export type StructForm = Extract<Form, { readonly kind: "struct" }>;
 
+/** Every number has a format: without one, generators choose 32 bits. */
+export const int64: JsonObject = { type: "integer", format: "int64" };
+export const uint64: JsonObject = { type: "integer", format: "uint64", minimum: 0 };
+
+/** Schema names that differ from the struct's. A class `Override` would hide Java's annotation. */
+const schemaNames: Readonly<Record<string, string>> = { Override: "StoredOverride" };
+
 const scalars: Readonly<Record<ScalarKind, JsonObject>> = {
   text: { type: "string" },
   bool: { type: "boolean" },
-  int: { type: "integer" },
-  // Without a format, generators choose 32 bits.
+  int: int64,
   float: { type: "number", format: "double" },
   duration: {
-    type: ["integer", "string"],
+    anyOf: [int64, { type: "string" }],
     description: "Nanoseconds, or a duration string.",
     examples: ["1m30s"],
   },
@@ -38,7 +44,7 @@ export class SchemaRegistry {
   }
 
   schemaOf(codec: Codec<unknown>): JsonObject {
-    const schema = this.#schema(formOf(codec));
+    const schema = codec.zero === 0n ? uint64 : this.#schema(formOf(codec));
     // The empty schema already allows null.
     return codec.zero === null && schema !== scalars.any ? { anyOf: [schema, { type: "null" }] } : schema;
   }
@@ -66,7 +72,7 @@ export class SchemaRegistry {
   }
 
   #reference(form: StructForm): JsonObject {
-    const name = bareName(form.name);
+    const name = schemaNames[bareName(form.name)] ?? bareName(form.name);
     const known = this.#structs.get(name);
     assert(known === undefined || known.form === form, `two structs are called ${name}`);
     if (known === undefined) {

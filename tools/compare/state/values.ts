@@ -8,7 +8,7 @@ export interface Schema {
   readonly $ref?: string;
   readonly anyOf?: readonly Schema[];
   readonly const?: JsonValue;
-  readonly type?: string | readonly string[];
+  readonly type?: string;
   readonly format?: string;
   readonly contentEncoding?: string;
   readonly items?: Schema;
@@ -203,6 +203,7 @@ function resolved(schema: Schema, value: JsonValue): Schema {
       value,
     );
   if (schema.anyOf === undefined) return schema;
+  if (schema.anyOf.map(({ type }) => type).join() === "integer,string") return { type: "duration" };
   const choices = schema.anyOf.map((one) => resolved(one, value));
   const kind = isObject(value) ? value["Kind"] : undefined;
   return choices.find(({ properties }) => properties?.["Kind"]?.const === kind) ?? choices[0] ?? {};
