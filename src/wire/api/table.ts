@@ -44,6 +44,13 @@ export const openApiArea = keylessArea(
     "/v1/openapi.json": {
       GET: {
         summary: "Returns the OpenAPI 3.1 document of this API. A Proconsul extension.",
+        details: `A key's \`Flags\` have the format \`uint64\`, which openapi-generator takes for 32 bits in Java and Go.
+To read the key of a lock or a semaphore, add these options:
+
+| Generator | Options |
+|---|---|
+| \`java\` | \`--type-mappings integer+uint64=BigInteger --import-mappings BigInteger=java.math.BigInteger\` |
+| \`go\` | \`--type-mappings integer+uint64=uint64\` |`,
         permissions: [],
         tenancy: "cluster",
         response: json("The OpenAPI document."),
