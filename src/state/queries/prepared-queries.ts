@@ -8,7 +8,12 @@
 import * as codes from "../../domain/errors/codes.ts";
 import { PreparedQuery } from "../../wire/structs/prepared-query.ts";
 import { lowerName } from "../../domain/lower-name.ts";
-import { QueryTemplate, TemplateProblem, isTemplate, type StoredQuery } from "./query-template.ts";
+import {
+  QueryTemplate,
+  TemplateProblem,
+  isTemplate,
+  type StoredQuery,
+} from "../../wire/queries/query-template.ts";
 import { Refusal } from "../store/refusal.ts";
 import { uuidProblem } from "../store/uuid-index.ts";
 import type { Scope } from "../store/scope.ts";

@@ -3,7 +3,12 @@ import { expect, test } from "bun:test";
 import { recordCases, type Draw, type Recorder } from "../../lib/testing/recorded.ts";
 import { sortedFields } from "../../lib/testing/sorted-fields.ts";
 import { PreparedQuery, QueryFailoverTarget, ServiceQuery } from "../../wire/structs/prepared-query.ts";
-import { expressionLength, isTemplate, QueryTemplate, TemplateProblem } from "./query-template.ts";
+import {
+  expressionLength,
+  isTemplate,
+  QueryTemplate,
+  TemplateProblem,
+} from "../../wire/queries/query-template.ts";
 
 const valid = [
   "",

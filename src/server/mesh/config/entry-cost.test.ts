@@ -6,7 +6,8 @@ import type { JsonObject } from "../../../wire/schema/codec.ts";
 import { entryFromJson } from "../../../wire/structs/config/from-json.ts";
 import { normalizeEntry } from "../../../wire/structs/config/rules/entry-rules.ts";
 import { InstantConsensus } from "../../testing/kit.ts";
-import { costProblem } from "./entry-cost.ts";
+import { costProblem } from "../../../mesh/config/cost.ts";
+import { readConfigEntries } from "../../../state/mesh/config-entries.ts";
 
 const longClass = (ranges: number): string => `(?i)[${"!-\u07ff".repeat(ranges)}]`;
 
@@ -31,7 +32,8 @@ test.each<[string, (extra: number) => JsonObject]>([
   const store = new StateStore();
   const consensus = new InstantConsensus(stateMachine(store));
   const entryOf = (json: JsonObject) => normalizeEntry(entryFromJson(json));
-  const problemOf = (extra: number) => costProblem(store, entryOf(sized(extra)));
+  const problemOf = (extra: number) =>
+    costProblem(entryOf(sized(extra)), readConfigEntries(store, entryOf(sized(0)).Kind)[0]);
   expect(problemOf(0)).toContain(message);
 
   for (const json of [{ Kind: "service-defaults", Name: "db", Protocol: "http" }, sized(0)]) {

@@ -1,8 +1,8 @@
 /** Applies the size limits to a prepared query before it enters the log. */
 import { sizeLimits, sizeProblem, type SizeLimit } from "../../domain/size-limits.ts";
 import { costOf, matchCostOf } from "../../lib/go/regexp.ts";
-import { expressionLength, isTemplate } from "../../state/queries/query-template.ts";
-import type { PreparedQuery } from "../../wire/structs/prepared-query.ts";
+import { expressionLength, isTemplate } from "./query-template.ts";
+import type { PreparedQuery } from "../structs/prepared-query.ts";
 
 /** A new pattern must be cheap enough for a name as long as a DNS label. */
 const labelLengthMax = 63;

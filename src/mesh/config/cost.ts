@@ -1,20 +1,16 @@
 /** Limits the regular expressions and filters of a config entry as a whole, before any is compiled. */
-import { costOf } from "../../../lib/go/regexp.ts";
-import { readWrittenEntry } from "../../../state/mesh/config-entries.ts";
-import type { Scope } from "../../../state/store/scope.ts";
-import { FilterError } from "../../../wire/filter/filter-error.ts";
-import { FilterSizeError, parseBounded } from "../../../wire/filter/request-filter.ts";
-import type { ConfigEntry } from "../../../wire/structs/config/entry.ts";
-import { qualifiedNameOf } from "../../../wire/structs/config/references.ts";
-import { sizeLimits } from "../../../domain/size-limits.ts";
+import { costOf } from "../../lib/go/regexp.ts";
+import { FilterError } from "../../wire/filter/filter-error.ts";
+import { FilterSizeError, parseBounded } from "../../wire/filter/request-filter.ts";
+import type { ConfigEntry } from "../../wire/structs/config/entry.ts";
+import { sizeLimits } from "../../domain/size-limits.ts";
 
 /** Returns the reason to refuse a write. Refuses only growth. */
-export function costProblem(scope: Scope, entry: ConfigEntry): string | undefined {
+export function costProblem(entry: ConfigEntry, stored: ConfigEntry | undefined): string | undefined {
   const { subject, max, unit } = sizeLimits.entryPatterns;
   const { expansion, largeFilters } = measure(entry);
   if (expansion <= max && largeFilters.size === 0) return undefined;
 
-  const stored = readWrittenEntry(scope, { kind: entry.Kind, name: qualifiedNameOf(entry) });
   const before = stored && measure(stored);
   for (const [filter, problem] of largeFilters) if (before?.largeFilters.has(filter) !== true) return problem;
   if (expansion <= Math.max(max, before?.expansion ?? 0)) return undefined;

@@ -8,7 +8,7 @@ import { HilTemplate, type CheckedTemplate, type HilScope } from "../../domain/h
 import { TextBudget, TextBudgetError } from "../../domain/hil/text-budget.ts";
 import { sizeLimits, sizeProblem } from "../../domain/size-limits.ts";
 import { GoRegexp, matchCostOf } from "../../lib/go/regexp.ts";
-import type { PreparedQuery, ServiceQuery } from "../../wire/structs/prepared-query.ts";
+import type { PreparedQuery, ServiceQuery } from "../structs/prepared-query.ts";
 
 /** A template compile or render error. */
 export class TemplateProblem {
