@@ -64,7 +64,14 @@ export function planObjectRestore(
 
       if (planned.action === "keep" || planned.action === "skip") continue;
       const modifyIndex = Number(pair.live?.fields["ModifyIndex"] ?? 0);
-      writes.push({ step, rules, id: pair.live?.id ?? key, modifyIndex, body: planned.body });
+      writes.push({
+        step,
+        rules,
+        id: pair.live?.id ?? key,
+        modifyIndex,
+        body: planned.body,
+        planned: pair.live?.fields,
+      });
     }
   }
 

@@ -1,12 +1,15 @@
 /** Applies the writes of `restore-objects.ts`. */
 import { isIndefinite } from "../../domain/errors/match.ts";
 import { at } from "../../lib/text/json-path.ts";
+import { hasStatus } from "../../wire/structs/config/entry.ts";
 import { StatusError } from "../http/errors.ts";
 import type { HttpClient } from "../http/http-client.ts";
 import { problemOf } from "../http/problem.ts";
 import type { JsonRecord } from "../json/shape.ts";
-import type { ApiRoute } from "../http/route.ts";
-import { deleteEntry, writeEntry } from "../mesh/config-entries.ts";
+import { apiRoute, type ApiRoute } from "../http/route.ts";
+import { deleteEntry, readEntry, writeEntry } from "../mesh/config-entries.ts";
+import { withoutDefaultTenancy } from "../sites/content.ts";
+import { changedPaths, without, withoutDerived } from "./fields.ts";
 import type { ObjectKind } from "./restore-kinds.ts";
 import { modifiedText, type RestoreStep, type StepOutcome } from "./restore-plan.ts";
 
@@ -19,6 +22,8 @@ export interface ObjectWrite {
   readonly modifyIndex: number;
   /** Absent for a deletion. */
   readonly body: JsonRecord | undefined;
+  /** The item at the time of the plan. Needed only for entries with a `Status`. */
+  readonly planned?: JsonRecord | undefined;
 }
 
 /** Repeats refused writes while others succeed: an entry may be valid only after one that comes later. */
@@ -46,21 +51,51 @@ export async function* applyWrites(
   }
 }
 
-/** Returns false if the item changed after the plan. */
-async function applyWrite(
+/** The servers' controller may write a status again at any time. */
+const statusRetriesMax = 10;
+
+/** Returns false if the entry changed after the plan, other than in its `Status`. */
+async function applyEntry(
   client: HttpClient,
-  { step, rules, id, modifyIndex, body }: ObjectWrite,
+  { step, id, modifyIndex, body, planned }: ObjectWrite,
 ): Promise<boolean> {
-  const { routes } = rules;
-  if (routes === undefined) {
-    return body === undefined
-      ? deleteEntry(client, { kind: step.kind, name: id }, modifyIndex)
-      : writeEntry(client, body, modifyIndex);
+  const key = { kind: step.kind, name: id };
+  const contentOf = (entry: JsonRecord): unknown =>
+    withoutDefaultTenancy(without(withoutDerived(entry), ["Kind", "Status"]));
+  let index = modifyIndex;
+  for (let retries = 0; ; retries += 1) {
+    if (await (body === undefined ? deleteEntry(client, key, index) : writeEntry(client, body, index))) {
+      return true;
+    }
+    if (planned === undefined || !hasStatus(step.kind) || retries === statusRetriesMax) return false;
+
+    const current = await readEntry(client, key, { consistent: true }).catch((error: unknown) => {
+      if (problemOf(error)?.kind === "missing") return undefined;
+      throw error;
+    });
+    if (current === undefined || changedPaths(contentOf(planned), contentOf(current)).length > 0) {
+      return false;
+    }
+    index = Number(current["ModifyIndex"]);
   }
+}
+
+/** Returns the present index of a write's item; 0 if it is absent. */
+export function currentIndex(client: HttpClient, { step, rules, id }: ObjectWrite): Promise<number> {
+  const route =
+    rules.routes?.item("GET", id) ?? apiRoute("GET /v1/config/{kind}/{name}", { kind: step.kind, name: id });
+  return readIndex(client, route);
+}
+
+/** Returns false if the item changed after the plan. */
+async function applyWrite(client: HttpClient, write: ObjectWrite): Promise<boolean> {
+  const { step, rules, id, modifyIndex, body } = write;
+  const { routes } = rules;
+  if (routes === undefined) return applyEntry(client, write);
   const isNew = step.action === "create";
   // These routes have no check-and-set. A read just before the write leaves a gap of one request.
   if (!(isNew && rules.hasGeneratedId)) {
-    const current = await readIndex(client, routes.item("GET", id));
+    const current = await currentIndex(client, write);
     if (current === 0 && body === undefined) return true;
     if (current !== modifyIndex) return false;
   }
