@@ -7,3 +7,9 @@ export function looksSecret(key: string): boolean {
     ) || /(?:^|[-_./])(?:token|pwd|pass)$/u.test(words)
   );
 }
+
+/** Recognizes private keys, URLs with passwords, and fields with names such as `password`. */
+export function holdsSecret(text: string): boolean {
+  if (/PRIVATE KEY|:\/\/[^\s/:]{0,256}:[^\s/]{1,256}@|\bBearer \S/u.test(text)) return true;
+  return text.split(/[^\w.-]+/u).some(looksSecret);
+}

@@ -118,13 +118,27 @@ test("prunes a number unless it is marked as a counter, or the agent cannot tell
   expect(await keysOf(site)).toBe("app/a app/hits app/old");
 });
 
-test("neither uploads nor prunes what is excluded, and names a pattern without a match", async () => {
+test("neither uploads nor prunes what is excluded, and deletes nothing after a pattern without a match", async () => {
   const site = new KeyWorld();
   await site.put({ "app/README.md": "theirs", "app/local/x": "x", "app/gone": "x" });
   const files = { "dir/a": "v", "dir/README.md": "ours", "dir/sub/b.md": "v", "dir/tmp/c": "v" };
-  const flags = "-prune -exclude=*.md -exclude=app/local/ -exclude=tmp/ -exclude=typo";
-  const { exit, stderr } = await run(site, `${flags} dir app`, { files });
-  expect([exit, stderr]).toEqual([0, "Warning: -exclude=typo matches no file and no key\n"]);
+  const prune = (pattern: string): Promise<FakeOutcome> =>
+    run(site, `-prune -exclude=*.md -exclude=app/local/ -exclude=tmp/ -exclude=${pattern} dir app`, {
+      files,
+    });
+  expect(await prune("typo")).toMatchObject({
+    exit: 1,
+    stderr: expect.stringContaining("wildcard: -exclude='typ[o]'"),
+  });
+  expect(await keysOf(site)).toBe("app/README.md app/gone app/local/x");
+
+  // The second run has nothing left to delete.
+  for (const pattern of ["typ[o]", "typo"]) {
+    expect(await prune(pattern)).toMatchObject({
+      exit: 0,
+      stderr: `Warning: -exclude=${pattern} matches no file and no key\n`,
+    });
+  }
   expect(await site.values()).toEqual({ "app/README.md": "theirs", "app/a": "v", "app/local/x": "x" });
 });
 

@@ -163,3 +163,18 @@ test("warns of UTF-16, and blames a quota alone", async () => {
   expect(text).toContain("Warning: app/a is UTF-16");
   expect(text).toEndWith("this write needs 2\n");
 }, 180_000);
+
+test("follows many links to one directory, but not links that multiply each other", async () => {
+  const dir = folder("multiplied", { "d0/a": "v" });
+  for (const name of ["x", "y"]) symlinkSync("d0", join(dir, name));
+  expect((await sync("-dry-run", dir, "multiplied")).text).toContain("3 to create");
+
+  for (let depth = 1; depth < 24; depth += 1) {
+    mkdirSync(join(dir, `d${depth}`));
+    for (const name of ["x", "y"]) symlinkSync(`../d${depth}`, join(dir, `d${depth - 1}`, name));
+  }
+  expect(await sync(dir, "multiplied")).toEqual({
+    code: 1,
+    text: expect.stringContaining("links within linked directories") as string,
+  });
+}, 180_000);

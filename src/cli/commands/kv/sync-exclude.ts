@@ -1,6 +1,8 @@
 /** The patterns of `kv sync -exclude`: those of `.gitignore`, and the key prefixes that `mirror -exclude` takes. */
 import type { Exclusion } from "../../../client/kv/sync.ts";
+import { escapeInline } from "../../../lib/text/characters.ts";
 import { CommandFailure } from "../../command.ts";
+import type { CliFiles } from "../../host.ts";
 
 /** An escaped character, `**` as a whole segment, a bracket expression, or one character. */
 const token = /\\.|(?<=^|\/)\*{2,}\/(?=.)|\*+|\[[!^]?(?:\]|(?!\]))(?:\[:\w+:\]|\\.|[^\\\]])*\]|./gsu;
@@ -26,9 +28,9 @@ const namedClasses = new Map(
 type Step = "*" | "**/" | RegExp;
 
 /** Throws `CommandFailure` for an invalid pattern. */
-export function parseExclusion(pattern: string, prefix: string): Exclusion {
+export function parseExclusion(pattern: string, prefix: string, flag = "-exclude"): Exclusion {
   const invalid = (reason: string): CommandFailure =>
-    new CommandFailure(`Error! Invalid -exclude ${JSON.stringify(pattern)}: ${reason}`);
+    new CommandFailure(`Error! Invalid ${flag} ${JSON.stringify(pattern)}: ${reason}`);
   if (/^\.?\/*$/u.test(pattern)) throw invalid("it names no file");
   if (pattern.startsWith("!")) throw invalid(String.raw`negation is not supported. Write \! for a "!"`);
   try {
@@ -45,6 +47,32 @@ export function parseExclusion(pattern: string, prefix: string): Exclusion {
     if (!(error instanceof SyntaxError)) throw error;
     throw invalid("its brackets hold a range that is out of order, or an unknown class");
   }
+}
+
+/** Leaves out the patterns that are the path of a file. A file in a skipped folder is never tested. */
+export async function withoutExisting(
+  files: Pick<CliFiles, "exists">,
+  folder: string,
+  patterns: readonly string[],
+): Promise<Set<string>> {
+  const absent = new Set<string>();
+  for (const pattern of patterns) if (!(await files.exists(`${folder}/${pattern}`))) absent.add(pattern);
+  return absent;
+}
+
+/** Returns the reason not to delete if a pattern without wildcards is among those that match nothing. */
+export function mistypedExclusionProblem(unused: Iterable<string>, item: string): string | undefined {
+  const isWildcard = (part: string): boolean => /^(?:[*?]|\[.)/su.test(part);
+  const pattern = [...unused].find((one) => one.match(token)?.some(isWildcard) !== true);
+  if (pattern === undefined) return undefined;
+  const optional = pattern.replace(
+    /\\?([^/])(?=\/*$)/su,
+    (_, last: string) => `[${/\w/u.test(last) ? "" : "\\"}${last}]`,
+  );
+  return escapeInline(
+    `-exclude=${pattern} matches no file and no ${item}, so -prune may delete what it should keep. ` +
+      `Correct or remove it. If it may match nothing, give it a wildcard: -exclude='${optional}'`,
+  );
 }
 
 /** Throws `SyntaxError` for an invalid bracket expression. */

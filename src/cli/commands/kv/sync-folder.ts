@@ -7,6 +7,9 @@ import type { CliFiles } from "../../host.ts";
 /** Far above any limit of the servers. Bounds the memory that a wrong DIR takes. */
 const totalBytesMax = 256 * 1024 * 1024;
 
+/** Links within linked directories multiply the paths, exponentially in their depth. */
+const repeatedEntriesMax = 2_000;
+
 /** Reports whether a relative path is skipped: `.git` and editors' leftovers always, other hidden names by default. */
 export function isExcluded(path: string, includesHidden: boolean): boolean {
   return path
@@ -24,6 +27,22 @@ interface FolderOptions {
 /** Kubernetes stores the entries of a volume under names that begin with "..", and links to each through this one. */
 const volumeLink = "..data";
 
+/** Returns a function that counts the entries of the last of `ancestors`, and throws `FileError` at the limit. */
+function repetitionLimit(): (prefix: string, ancestors: readonly string[], count: number) => void {
+  const visited = new Set<string | undefined>();
+  let repeated = 0;
+  return (prefix, ancestors, count) => {
+    const names = prefix.split("/");
+    const links = ancestors.slice(1).filter((path, at) => path !== `${ancestors[at]}/${names[at]}`);
+    if (links.length > 1 && visited.has(ancestors.at(-1))) repeated += 1 + count;
+    visited.add(ancestors.at(-1));
+    if (repeated <= repeatedEntriesMax) return;
+    throw new FileError(
+      `${escapeInline(prefix)}: links within linked directories repeat over ${repeatedEntriesMax} entries. Replace some with copies`,
+    );
+  };
+}
+
 /**
  * Returns the bytes of each file by its relative path. Follows symbolic links within the folder. A link to the outside
  * rejects with `FileError`, since a commit could otherwise publish any file of the machine that runs the command.
@@ -40,8 +59,10 @@ export async function readFolder(
   const base = root.reachable.replace(/\/?$/u, "/");
   const found = new Map<string, Uint8Array>();
   let totalBytes = 0;
+  const countEntries = repetitionLimit();
   const walk = async (prefix: string, ancestors: readonly string[]): Promise<void> => {
     const names = await files.listDirectory(base + prefix);
+    countEntries(prefix, ancestors, names.length);
     const readVersion = async (): Promise<string | undefined> =>
       names.includes(volumeLink) ? (await files.resolve(base + prefix + volumeLink)).path : undefined;
     const version = await readVersion();

@@ -7,14 +7,14 @@ import {
   type SyncStep,
 } from "../../../client/kv/sync.ts";
 import { recordsRoot } from "../../../domain/rollouts.ts";
-import { looksSecret } from "../../../domain/secret-names.ts";
+import { holdsSecret, looksSecret } from "../../../domain/secret-names.ts";
 import { boolFlag, listFlag } from "../../../lib/go/flag-table.ts";
 import { escapeInline } from "../../../lib/text/characters.ts";
 import { markedEncoding } from "../../../lib/text/text-file.ts";
 import { CommandFailure, orFail, type CommandContext } from "../../command.ts";
 import { withProgress } from "../../output/progress.ts";
 import { diffValues } from "./diff.ts";
-import { parseExclusion } from "./sync-exclude.ts";
+import { parseExclusion, withoutExisting } from "./sync-exclude.ts";
 import { isExcluded, readFolder } from "./sync-folder.ts";
 
 export const syncFlags = {
@@ -55,9 +55,10 @@ export async function loadSource({
   const pruneAlso = parseKinds(flags["prune-also"]);
   if (pruneAlso.length > 0 && !prune) throw new CommandFailure("Error! -prune-also needs -prune");
 
+  const absent = await withoutExisting(host.files, folder, flags.exclude);
   const exclusions = flags.exclude.map((pattern) => ({
     ...parseExclusion(pattern, prefix),
-    matchesFile: false,
+    matchesFile: !absent.has(pattern),
   }));
   if (prefix.startsWith(recordsRoot)) err(`Warning: "sites rollout" keeps its records under ${recordsRoot}`);
 
@@ -132,15 +133,24 @@ export function renderCounts(steps: readonly SyncStep[]): string {
   return `${count("create")} to create, ${count("update")} to update, ${count("delete")} to delete, ${count("same")} unchanged`;
 }
 
-export function planWarnings(
+/** Returns the patterns of `-exclude` that match no file and no key. */
+export function unusedPatterns(
   steps: readonly SyncStep[],
   { prefix, exclusions = [] }: SyncSource,
 ): readonly string[] {
-  const unused = exclusions.filter(
-    ({ matches, matchesFile }) => !matchesFile && !steps.some(({ key }) => matches(key.slice(prefix.length))),
-  );
+  return exclusions
+    .filter(
+      ({ matches, matchesFile }) =>
+        !matchesFile && !steps.some(({ key }) => matches(key.slice(prefix.length))),
+    )
+    .map(({ pattern }) => pattern);
+}
+
+export function planWarnings(steps: readonly SyncStep[], source: SyncSource): readonly string[] {
   return [
-    ...unused.map(({ pattern }) => `Warning: -exclude=${escapeInline(pattern)} matches no file and no key`),
+    ...unusedPatterns(steps, source).map(
+      (pattern) => `Warning: -exclude=${escapeInline(pattern)} matches no file and no key`,
+    ),
     ...encodingWarnings(steps),
   ];
 }
@@ -157,13 +167,7 @@ function encodingWarnings(steps: readonly SyncStep[]): readonly string[] {
 
 function diffOf({ key, current, value = new Uint8Array() }: SyncStep): readonly string[] {
   const before = current?.Value ?? new Uint8Array();
-  const isSecret = looksSecret(key) || hasSecret(before) || hasSecret(value);
+  const isSecret =
+    looksSecret(key) || [before, value].some((one) => holdsSecret(new TextDecoder().decode(one)));
   return isSecret ? ["The value is not shown, because it looks secret"] : diffValues(before, value);
-}
-
-/** Recognizes private keys, URLs with passwords, and fields with names such as `password`. */
-function hasSecret(value: Uint8Array): boolean {
-  const text = new TextDecoder().decode(value);
-  if (/PRIVATE KEY|:\/\/[^\s/:]{0,256}:[^\s/]{1,256}@|\bBearer \S/u.test(text)) return true;
-  return text.split(/[^\w.-]+/u).some(looksSecret);
 }

@@ -20,7 +20,15 @@ import { escapeInline } from "../../../lib/text/characters.ts";
 import { clientFlags, connect, serverFlags, tenancyFlags } from "../../client-flags.ts";
 import { CommandFailure, defineCommand, orFail } from "../../command.ts";
 import { withProgress, type Progress } from "../../output/progress.ts";
-import { loadSource, planWarnings, renderCounts, renderStep, syncFlags } from "./sync-plan.ts";
+import { mistypedExclusionProblem } from "./sync-exclude.ts";
+import {
+  loadSource,
+  planWarnings,
+  renderCounts,
+  renderStep,
+  syncFlags,
+  unusedPatterns,
+} from "./sync-plan.ts";
 
 const flags = {
   ...clientFlags,
@@ -72,7 +80,10 @@ treats a key as a counter if its value is an integer without a line feed.`,
     context.out(`Plan: ${renderCounts(steps)}`);
     for (const warning of planWarnings(steps, source)) context.err(warning);
 
-    const problem = sizeProblem(steps);
+    const deletes = steps.some(({ action }) => action === "delete");
+    const problem =
+      sizeProblem(steps) ??
+      (deletes ? mistypedExclusionProblem(unusedPatterns(steps, source), "key") : undefined);
     if (problem !== undefined) throw new CommandFailure(`Error! Nothing was written: ${problem}`);
     const isLocked = steps.some(({ action }) => action === "locked");
     if (check) return isLocked || steps.some(isChange) ? driftExit : 0;
