@@ -14,8 +14,8 @@ test("an entry in HCL is written, and read without its hash", async () => {
     files,
   });
   expect(written).toMatchObject({ exit: 0, stdout: "Config entry written: service-defaults/web\n" });
-  expect(sent[0]).toBe("PUT /v1/config?cas=7");
-  expect(JSON.parse(sent[1] ?? "")).toEqual({ kind: "service-defaults", name: "web" });
+  expect(sent.slice(0, 2)).toEqual(["GET /v1/config/service-defaults/web", "PUT /v1/config?cas=7"]);
+  expect(JSON.parse(sent[2] ?? "")).toEqual({ kind: "service-defaults", name: "web" });
   const read = await runFake(["config", "read", "-kind=service-defaults", "-name=web"], {
     respond: response,
   });

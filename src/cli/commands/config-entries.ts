@@ -18,6 +18,7 @@ import { connectForList } from "../list-client.ts";
 import { CommandFailure, defineCommand, orFail, type CommandContext } from "../command.ts";
 import { fileSource, loadTextSource, parseSource, sourceName } from "../data-source.ts";
 import { formatFlag, printJson, isJsonWanted, jsonOnlyFormatFlag } from "../output/format.ts";
+import { warnOfOwner, withStoredOwner } from "./config-sync/by-hand.ts";
 import { memberText, requireSameNamespace } from "../file-flags.ts";
 
 const common = { ...clientFlags, ...serverFlags, ...tenancyFlags };
@@ -136,12 +137,15 @@ JSON may have trailing commas.`,
     requireSameNamespace(context, [memberText(entry, "Namespace")]);
     const entryKey = entryKeyOf(entry);
     const client = await connect(context);
+    const failure = (reason: string): string => `Error writing config entry ${shown(entryKey)}: ${reason}`;
+    const marked = await orFail(withStoredOwner(client, entry), failure);
     const isWritten = await orFail(
-      writeEntry(client, entry, flags.cas ? flags["modify-index"] : undefined),
-      (reason) => `Error writing config entry ${shown(entryKey)}: ${reason}`,
+      writeEntry(client, marked.entry, flags.cas ? flags["modify-index"] : undefined),
+      failure,
     );
     if (!isWritten) throw new CommandFailure(`Config entry not updated: ${shown(entryKey)}`);
     context.out(`Config entry written: ${shown(entryKey)}`);
+    warnOfOwner(context, marked.owner);
 
     const warning = permissiveTlsWarning(entry);
     if (warning !== undefined) context.err(`Warning: ${warning}`);

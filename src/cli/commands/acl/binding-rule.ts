@@ -20,6 +20,7 @@ import {
 } from "../../../lib/go/flag-table.ts";
 import { quoteGo } from "../../../lib/go/quote.ts";
 import { connect, staleOption } from "../../client-flags.ts";
+import { ownerIn, warnOfOwner, withOwnerOf } from "../config-sync/by-hand.ts";
 import { CommandFailure, defineCommand, orFail } from "../../command.ts";
 import { connectionFlags, printFlags } from "./flags.ts";
 import { ruleIds, resolveIdPrefix } from "./ids.ts";
@@ -243,9 +244,10 @@ With -no-merge, omitted fields are cleared. The auth method cannot be changed.`,
           Selector: flags.selector ?? present.Selector,
         };
 
-    const updated = aclUpdate(client, aclBindingRules, { key, row });
+    const updated = aclUpdate(client, aclBindingRules, { key, row: withOwnerOf(present, row) });
     const rule = await orFail(updated, (reason) => `Error updating binding rule ${quoteGo(key)}: ${reason}`);
     printRow(context, fullFormat, rule);
+    warnOfOwner(context, ownerIn(present));
     return 0;
   },
 });

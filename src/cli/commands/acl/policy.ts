@@ -15,6 +15,7 @@ import type { HttpClient } from "../../../client/http/http-client.ts";
 import { boolFlag, listFlag, optionalStringFlag, stringFlag } from "../../../lib/go/flag-table.ts";
 import { quoteGo } from "../../../lib/go/quote.ts";
 import { connect, staleOption } from "../../client-flags.ts";
+import { ownerIn, warnOfOwner, withOwnerOf } from "../config-sync/by-hand.ts";
 import { CommandFailure, defineCommand, orFail } from "../../command.ts";
 import { connectionFlags, printFlags } from "./flags.ts";
 import { policyIds, resolveIdPrefix } from "./ids.ts";
@@ -189,12 +190,11 @@ With -no-merge, omitted fields are cleared.`,
     const key = await idOf(client, { id, name });
     const Rules = await loadTextSource(host, flags.rules ?? "", "Error loading data source: ");
     const datacenters = flags["valid-datacenter"];
-    const present = flags["no-merge"]
-      ? undefined
-      : await orFail(
-          aclRead(client, aclPolicies, { key }),
-          (reason) => `Error reading policy ${quoteGo(key)}: ${reason}`,
-        );
+    const stored = await orFail(
+      aclRead(client, aclPolicies, { key }),
+      (reason) => `Error reading policy ${quoteGo(key)}: ${reason}`,
+    );
+    const present = flags["no-merge"] ? undefined : stored;
 
     const row = {
       ID: key,
@@ -204,12 +204,13 @@ With -no-merge, omitted fields are cleared.`,
       Rules: flags.rules === undefined ? (present?.Rules ?? "") : Rules,
     };
 
-    const updated = aclUpdate(client, aclPolicies, { key, row });
+    const updated = aclUpdate(client, aclPolicies, { key, row: withOwnerOf(stored, row) });
     printRow(
       context,
       policyFormat,
       await orFail(updated, (reason) => `Error updating policy ${quoteGo(key)}: ${reason}`),
     );
+    warnOfOwner(context, ownerIn(stored));
     return 0;
   },
 });

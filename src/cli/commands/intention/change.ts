@@ -6,15 +6,18 @@ import {
   readIntention,
   replaceIntention,
   type Connection,
+  type ShownIntention,
 } from "../../../client/mesh/intentions.ts";
 import type { HttpClient } from "../../../client/http/http-client.ts";
 import type { JsonRecord } from "../../../client/json/shape.ts";
+import { markKey } from "../../../client/config-sync/mark.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import { boolFlag, mapFlag } from "../../../lib/go/flag-table.ts";
 import { connect } from "../../client-flags.ts";
 import { CommandFailure, defineCommand, orFail } from "../../command.ts";
 import { fileSource, loadTextSource } from "../../data-source.ts";
 import type { CliHost } from "../../host.ts";
+import { unlessRefused, warnOfOwner } from "../config-sync/by-hand.ts";
 import { common, describe, parseIntentionArgs } from "./shared.ts";
 import { contradiction, memberText, requireSameNamespace } from "../../file-flags.ts";
 import { writeEach } from "../../write-each.ts";
@@ -104,8 +107,19 @@ function withFlags(
   });
 }
 
-/** Replaces an existing intention, by ID if it has one and by name otherwise. Returns false if there is none. */
-async function replace(client: HttpClient, { body, ...names }: Wanted): Promise<boolean> {
+/** An intention without an ID shows the `Meta` of its entry. */
+function ownerOf(intention: ShownIntention | undefined): string {
+  return intention?.id === "" ? (intention.meta[markKey] ?? "") : "";
+}
+
+/** Servers refuse an intention with an ID once its destination has one without. */
+function creationAdvice(reason: string, program: string): string {
+  if (!reason.includes("cannot use legacy intention API")) return "";
+  return `\nAdd the source to the destination's service-intentions entry: edit the output of "${program} config read", and apply it with "${program} config write"`;
+}
+
+/** Replaces an intention, by ID if it has one and by name otherwise. Returns the old one, if there is any. */
+async function replace(client: HttpClient, { body, ...names }: Wanted): Promise<ShownIntention | undefined> {
   // `default/` must stay, since a bare name is in the request's namespace.
   const exact = (side: Side): string =>
     (["Partition", "NS", "Name"] as const)
@@ -118,12 +132,12 @@ async function replace(client: HttpClient, { body, ...names }: Wanted): Promise<
     readIntention(client, intentionRef),
     (reason) => `Error looking up intention for replacement with ${quoted}: ${reason}`,
   );
-  if (old === undefined) return false;
+  if (old === undefined) return undefined;
   await orFail(
     replaceIntention(client, old.id === "" ? intentionRef : old.id, body),
     (reason) => `Error replacing intention with ${quoted}: ${reason}`,
   );
-  return true;
+  return old;
 }
 
 export const intentionCreateCommand = defineCommand({
@@ -175,11 +189,14 @@ With "-file", the arguments are files with intentions in JSON; "-" is standard i
 
     const client = await connect(context);
     return writeEach(context, wanted, async (one) => {
-      if (flags.replace && (await replace(client, one))) return;
+      const old = flags.replace ? await replace(client, one) : undefined;
+      warnOfOwner(context, ownerOf(old));
+      if (old !== undefined) return;
       const line = describe({ ...one, permissions: [] });
       await orFail(
         createIntention(client, one.body),
-        (reason) => `Error creating intention ${JSON.stringify(line)}: ${reason}`,
+        (reason) =>
+          `Error creating intention ${JSON.stringify(line)}: ${reason}${creationAdvice(reason, host.programName)}`,
       );
       context.out(`Created: ${line}`);
     });
@@ -196,11 +213,14 @@ export const intentionDeleteCommand = defineCommand({
   run: async (context) => {
     const intentionRef = parseIntentionArgs(context.args);
     const client = await connect(context);
-    await orFail(
-      deleteIntention(client, intentionRef),
-      (reason) => `Error deleting the intention: ${reason}`,
-    );
+    const failure = (reason: string): string => `Error deleting the intention: ${reason}`;
+    const old =
+      typeof intentionRef === "string"
+        ? undefined
+        : await orFail(unlessRefused(readIntention(client, intentionRef)), failure);
+    await orFail(deleteIntention(client, intentionRef), failure);
     context.out("Intention deleted.");
+    warnOfOwner(context, ownerOf(old));
     return 0;
   },
 });

@@ -1,0 +1,65 @@
+/** Lets other commands keep an object's owner, and warn that its file wins. Loads nothing else of `config sync`. */
+import { markKey, splitMark, withMark } from "../../../client/config-sync/mark.ts";
+import { StatusError } from "../../../client/http/errors.ts";
+import type { HttpClient } from "../../../client/http/http-client.ts";
+import { apiRoute } from "../../../client/http/route.ts";
+import type { JsonRecord } from "../../../client/json/shape.ts";
+import { entryKeyOf } from "../../../client/mesh/config-entries.ts";
+import { escapeInline } from "../../../lib/text/characters.ts";
+import { at, textAt } from "../../../lib/text/json-path.ts";
+import type { CommandContext } from "../../command.ts";
+import { memberText } from "../../file-flags.ts";
+
+/** Does nothing if `owner` is "". */
+export function warnOfOwner({ err }: Pick<CommandContext, "err">, owner: string): void {
+  if (owner === "") return;
+  err(
+    `Warning: this object is managed by ${escapeInline(owner)}, whose next "config sync" undoes the change. Change its file too`,
+  );
+}
+
+interface Described {
+  readonly Description?: string | undefined;
+}
+
+/** Returns the owner that a description names, or "". */
+export function ownerIn({ Description = "" }: Described): string {
+  return splitMark(Description).owner;
+}
+
+/** Returns the row with the mark of the stored one, unless it has a mark itself. */
+export function withOwnerOf<Row extends Described>(stored: Described, row: Row): Row {
+  const owner = ownerIn(stored);
+  return owner === "" || ownerIn(row) !== ""
+    ? row
+    : { ...row, Description: withMark(row.Description ?? "", owner) };
+}
+
+/** Returns `undefined` if the agent refuses a read, so that the write reports why. */
+export function unlessRefused<T>(reading: Promise<T>): Promise<T | undefined> {
+  return reading.catch((error: unknown) => {
+    if (error instanceof StatusError) return undefined;
+    throw error;
+  });
+}
+
+/** Adds the stored entry's mark to an entry that does not set the key. `owner` is the one that it keeps, or "". */
+export async function withStoredOwner(
+  client: HttpClient,
+  entry: JsonRecord,
+): Promise<{ readonly entry: JsonRecord; readonly owner: string }> {
+  const [key, ns] = [entryKeyOf(entry), memberText(entry, "Namespace")];
+  if (key.kind === "" || key.name === "") return { entry, owner: "" };
+  const route = { ...apiRoute("GET /v1/config/{kind}/{name}", key), query: ns === "" ? {} : { ns } };
+  const stored = await unlessRefused(client.json(route));
+  const owner = textAt(stored, "Meta", "external-source") === "" ? textAt(stored, "Meta", markKey) : "";
+  if (owner === "") return { entry, owner };
+
+  const field = Object.keys(entry).find((name) => name.toLowerCase() === "meta") ?? "Meta";
+  // HCL gives a list of blocks.
+  const blocks: readonly unknown[] = [entry[field] ?? []].flat();
+  if (blocks.some((block) => typeof block !== "object")) return { entry, owner: "" };
+  const given = blocks.map((block) => at(block, markKey)).find((value) => value !== undefined);
+  if (given !== undefined) return { entry, owner: given === owner ? owner : "" };
+  return { entry: { ...entry, [field]: Object.assign({}, ...blocks, { [markKey]: owner }) }, owner };
+}
