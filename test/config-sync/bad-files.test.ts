@@ -13,7 +13,34 @@ const cases: readonly (readonly [path: string, text: string, line: number, messa
   ["policies/p.hcl", `${readRule}key "a" {\n  policy = "wrte"\n}\n${readRule}`, 3, "Invalid key policy"],
   ["policies/p q.hcl", readRule, 1, "invalid Name"],
   ["policies/global-management.hcl", readRule, 1, "it is built in"],
-  ["policies/p.json", "{}", 1, "a policy is NAME.hcl"],
+  ["policies/p.json", "{}", 1, "NAME.hcl, which also takes rules in JSON"],
+  ["policies/p.hcl", "\n", 1, "the file is empty"],
+  ["binding-rules/m.json", "{}", 1, "expected a list"],
+  ["binding-rules/m.hcl", "[]", 1, "METHOD.json"],
+  ["binding-rules/m.json", '[\n{"BindType": "role"},\n{"Selecter": ""}\n]', 3, 'unknown field "Selecter"'],
+  ["binding-rules/m.json", '[\n{"AuthMethod": "n"}\n]', 2, 'the file is that of "m"'],
+  ["binding-rules/m.json", '[\n{"BindType": "role", "BindName": "a"}\n]', 2, 'no auth method "m"'],
+  [
+    "queries/q.json",
+    '{\n"Service": {"Service": "a"},\n"Template": {"Type": "prefix"}\n}',
+    3,
+    "Bad Template.Type",
+  ],
+  [
+    "config/e.json",
+    JSON.stringify({
+      ...defaults("a"),
+      Meta: Object.fromEntries(Array.from({ length: 64 }, (_, at) => [at, "a"])),
+    }),
+    1,
+    "the owner's mark takes one",
+  ],
+  [
+    "config/e.hcl",
+    'Kind = "service-router"\nName = "a"\nRoutes = [{ Destination { PrefixRewrite = "/\\n" }, Match { HTTP { PathPrefix = "/" } } }]',
+    3,
+    "the rewritten path",
+  ],
   ["policies/lonely.meta.json", "{}", 1, "a policy is NAME.hcl"],
   [
     "policies/good.meta.json",
@@ -87,6 +114,11 @@ test("lists several bad files, and the line of an invalid byte", async () => {
     "o",
   );
   expect(text).toMatch(/config\/a.hcl:1: .*\n {2}policies\/b.hcl:2: .*illegal UTF-8/u);
+});
+
+test("refuses a huge file unparsed", async () => {
+  const { text } = await world.sync({ "config/big.json": "[1,".repeat(3_000_000) }, "o");
+  expect(text).toContain("config/big.json:1: the file exceeds 8 MiB");
 });
 
 test("files that Windows saved have the same plan", async () => {

@@ -1,6 +1,7 @@
 /** Differences that look small, and either matter or do not. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { defaults, readRule, World, type Files } from "./world.ts";
+import { until } from "../../src/runtime/testing/until.ts";
+import { defaults, intentions, readRule, World, type Files, type Token } from "./world.ts";
 
 const world = new World();
 beforeAll(() => world.start());
@@ -19,7 +20,7 @@ test("an empty datacenter, which disables a policy everywhere, is drift", async 
   await world.apply(files, "lists", "-check");
 });
 
-test("changes that refuse each other get no advice to just run again", async () => {
+test("changes that refuse each other fail in the plan", async () => {
   const files = (protocol: string): Files => ({
     "config/a.json": defaults("main", protocol),
     "config/b.json": defaults("spare", protocol),
@@ -27,8 +28,10 @@ test("changes that refuse each other get no advice to just run again", async () 
   });
   await world.apply(files("http"), "chain");
 
-  const { exit, text } = await world.sync(files("grpc"), "chain");
-  expect(text).toContain("applied 0 of 2 changes. Fix the causes below");
+  const { exit, text } = await world.sync(files("grpc"), "chain", "-dry-run");
+  expect(text).toMatch(
+    /service-defaults main \(config\/a.json\): .*inconsistent protocols[^]*in an earlier commit/u,
+  );
   expect(exit).toBe(1);
 });
 
@@ -58,4 +61,74 @@ test("an empty meta file does not widen a policy to all datacenters", async () =
   expect(text).toContain("policies/far.meta.json:1: the file is empty");
   expect(exit).toBe(1);
   await world.apply(files("{}"), "meta");
+});
+
+test("names that only JavaScript folds stay apart", async () => {
+  const names = ["ΣΑΣ", "σας", "\u0130", "i\u0307"];
+  for (const name of names) await world.call("PUT config", defaults(name));
+  const { files } = await world.export("-kind=service-defaults");
+  expect(await world.apply(files, "folded")).toContain("4 to adopt");
+});
+
+test("an entry above the default size passes only at an agent that takes it", async () => {
+  const files = {
+    "config/big.json": { Kind: "proxy-defaults", Name: "global", Config: { a: "x".repeat(600_000) } },
+  };
+  expect(await world.sync(files, "big", "-dry-run")).toEqual({
+    exit: 1,
+    text: expect.stringMatching(/config\/big.json:1: .* http_config.max_body_bytes/u),
+  });
+  const { url } = world.startAgent(
+    "roomy",
+    3,
+    `-retry-join=${world.cluster.network.address(1)}`,
+    "-hcl=http_config { max_body_bytes = 1000000 }",
+  );
+  await until(
+    "a plan",
+    async () => (await world.sync(files, "big", `-dry-run -http-addr=${url}`)).exit === 0,
+  );
+});
+
+test("a plan is checked against all kinds and namespaces, or warns that it is not", async () => {
+  await world.call("PUT namespace", { Name: "team" });
+  await world.call("PUT config?ns=team", { Kind: "service-resolver", Name: "db", Subsets: { v1: {} } });
+  const files = (ServiceSubset: string): Files => ({
+    "config/r.json": {
+      Kind: "service-resolver",
+      Name: "old-db",
+      Redirect: { Service: "db", Namespace: "team", ServiceSubset },
+    },
+  });
+  await world.apply(files("v1"), "far", "-dry-run -kind=service-resolver");
+  expect((await world.sync(files("v2"), "far", "-dry-run")).text).toContain(
+    'does not have a subset named "v2"',
+  );
+
+  await world.call("PUT config", defaults("unseen"));
+  const { SecretID } = await world.tokenWith(
+    "only-l7",
+    'service "l7" { policy = "read" intentions = "write" }',
+  );
+  const Permissions = [{ Action: "allow", HTTP: { PathPrefix: "/" } }];
+  const layer7 = { "config/i.json": intentions("l7", { Name: "web", Permissions }) };
+  expect((await world.sync(layer7, "l7", "-dry-run -kind=intentions")).text).toContain(
+    "incompatible with L7",
+  );
+  expect(await world.apply(layer7, "l7", `-dry-run -kind=intentions -token=${SecretID}`)).toContain(
+    "the plan is unchecked",
+  );
+
+  // Servers do not report other namespaces as filtered to a tenant.
+  await world.call("PUT config", { Kind: "service-resolver", Name: "shared", Subsets: { v1: {} } });
+  await world.call("PUT acl/policy?ns=team", {
+    Name: "reader",
+    Rules: 'service_prefix "" { policy = "read" }',
+  });
+  const tenant = await world.call<Token>("PUT acl/token?ns=team", { Policies: [{ Name: "reader" }] });
+  const Redirect = { Service: "shared", Namespace: "default", ServiceSubset: "v1" };
+  const outward = { "config/r.json": { Kind: "service-resolver", Name: "out", Redirect } };
+  expect(
+    await world.apply(outward, "team", `-dry-run -kind=service-resolver -token=${tenant.SecretID}`),
+  ).toContain("the plan is unchecked");
 });

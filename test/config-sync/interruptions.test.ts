@@ -1,8 +1,9 @@
 /** A sync that fails at any write says what it applied, and the next one converges. */
 import { afterAll, afterEach, beforeAll, expect, test } from "bun:test";
 import type { InterruptSignal } from "../../src/cli/host.ts";
+import { until } from "../../src/runtime/testing/until.ts";
 import { startTestProxy, type TestProxy } from "../support/test-proxy.ts";
-import { defaults, intentions, readRule, World, type Files } from "./world.ts";
+import { defaults, intentions, noRules, readRule, World, type Files } from "./world.ts";
 
 const world = new World();
 let proxy: TestProxy;
@@ -36,7 +37,7 @@ const layer7 = { Name: "web", Permissions: [{ Action: "allow", HTTP: { PathPrefi
 const query = (Service: string): object => ({ Service: { Service } });
 const before: Files = {
   "policies/old.hcl": readRule,
-  "policies/edited.hcl": "",
+  "policies/edited.hcl": noRules,
   "roles/old.json": { Policies: [{ Name: "old" }] },
   "roles/edited.json": { Policies: [{ Name: "old" }] },
   "config/a.json": defaults("a"),
@@ -55,10 +56,9 @@ const after: Files = {
   "config/c.json": intentions("c", { Name: "web", Action: "allow" }),
   "queries/q.json": query("b"),
 };
-/** Twelve changes and one retry. */
-const writeCount = 13;
+const writeCount = 12;
 
-test("writes in order, retries a refused entry, and deletes intentions, roles and policies last", async () => {
+test("writes each object once, and deletes intentions, roles and policies last", async () => {
   await world.apply(before, "o");
   const writes: string[] = [];
   proxy.answer = ({ pathname }, { method }) => {
@@ -67,9 +67,9 @@ test("writes in order, retries a refused entry, and deletes intentions, roles an
   };
   await world.apply(after, "o", `-prune -http-addr=${proxy.url}`);
   expect(writes.join(", ")).toBe(
-    "PUT acl/policy, PUT acl/policy, PUT acl/role, PUT acl/role, PUT config, PUT config, PUT query, " +
+    "PUT acl/policy, PUT acl/policy, PUT acl/role, PUT acl/role, PUT config, PUT query, " +
       "DELETE config/service-router/a, PUT config, DELETE config/service-intentions/b, " +
-      "DELETE config/service-defaults/b, DELETE acl/role, DELETE acl/policy",
+      "DELETE acl/role, DELETE acl/policy, DELETE config/service-defaults/b",
   );
 });
 
@@ -111,26 +111,29 @@ test("Ctrl-C stops after the current write", async () => {
   ]);
 });
 
-test("a concurrent edit is not overwritten, and a refusal stops the last deletions", async () => {
+test("a concurrent edit is not overwritten, and the first refusal stops the run", async () => {
   await world.apply(before, "o", "-prune");
   const flags = intercepting(async (count, forward) => {
     if (count === 1) {
       const role = await world.call<{ ID: string }>("GET acl/role/name/edited");
       await world.call(`PUT acl/role/${role.ID}`, { ...role, Policies: [] });
-      await world.call("PUT config", intentions("c", { Name: "other", Action: "deny" }));
     }
     return forward();
   });
   const { exit, text } = await world.sync(after, "o", flags);
   expect(exit).toBe(1);
-  expect(text.split("Not applied:\n")[1]?.split("\n").slice(0, -2)).toEqual([
-    "  delete  acl-policy old",
-    "  update  acl-role edited: it was modified after the plan was made",
-    "  delete  acl-role old",
-    "  delete  service-defaults b",
-    "  delete  service-intentions b",
-    "  create  service-intentions c: it was modified after the plan was made",
-  ]);
+  expect(text).toContain("applied 2 of 12");
+  expect(text).toContain(
+    "Not applied:\n  update  acl-role edited: it was modified after the plan was made\n",
+  );
+  expect(await world.call<unknown[]>("GET config/service-intentions")).toMatchObject([{ Name: "b" }]);
+  await world.apply(after, "o", "-prune");
+
+  const racing = intercepting(async (count, forward) => {
+    if (count === 1) await world.call("PUT config", intentions("b", { Name: "other", Action: "deny" }));
+    return forward();
+  });
+  expect((await world.sync(before, "o", racing)).text).toContain("service-intentions b: it was modified");
   await world.apply(after, "o", "-prune");
 });
 
@@ -150,7 +153,7 @@ test("a role that a token gets during the run is not deleted", async () => {
     return forward();
   });
   expect((await world.sync(after, "o", flags)).text).toMatch(
-    /Not applied:\n.*acl-policy old: the acl-role old uses it\n.*acl-role old: the token/u,
+    /Not applied:\n.*acl-role old: the token.*\n.*acl-policy old: the acl-role old uses it\n/u,
   );
   expect(await world.call("GET acl/role/name/old")).toMatchObject({ Policies: [{ Name: "old" }] });
 });
@@ -166,4 +169,41 @@ test("a long run shows progress on a terminal", async () => {
     },
   );
   expect(exit).toBe(0);
+});
+
+test("a route is written although its status changed, but not after someone else changed it", async () => {
+  const route = (Hostname: string): object => ({
+    Kind: "http-route",
+    Name: "site",
+    Parents: [{ Name: "edge" }],
+    Hostnames: [Hostname],
+    Rules: [{ Services: [{ Name: "site" }] }],
+  });
+  const files = (Hostname: string): Files => ({
+    "config/d.json": defaults("site"),
+    "config/r.json": route(Hostname),
+  });
+  const read = (): Promise<Record<string, unknown>> => world.call("GET config/http-route/site");
+  await world.apply(files("a.test"), "edge");
+
+  const binding = intercepting(async (count, forward) => {
+    if (count > 1) return forward();
+    await world.call("PUT config", {
+      Kind: "api-gateway",
+      Name: "edge",
+      Listeners: [{ Name: "a", Port: 80, Protocol: "http" }],
+    });
+    await until("a new status", async () =>
+      JSON.stringify(await read()).includes('"Type":"Bound","Status":"True"'),
+    );
+    return forward();
+  });
+  await world.apply(files("b.test"), "edge", binding);
+
+  const editing = intercepting(async (count, forward) => {
+    if (count === 1) await world.call("PUT config", route("manual.test"));
+    return forward();
+  });
+  expect((await world.sync(files("c.test"), "edge", editing)).text).toContain("it was modified after");
+  expect(await read()).toMatchObject({ Hostnames: ["manual.test"] });
 });

@@ -5,6 +5,7 @@ import {
   defaults,
   intentions,
   jwtMethod,
+  noRules,
   readRule,
   signedJwt,
   World,
@@ -52,7 +53,7 @@ test("a manual edit is drift, and -strict also counts unmarked objects", async (
 test("a file never takes an object of another owner or of Kubernetes", async () => {
   await world.call("PUT config", { ...defaults("pod"), Meta: { "external-source": "kubernetes" } });
   const files = {
-    "policies/drift.hcl": "",
+    "policies/drift.hcl": noRules,
     "config/a.json": defaults("drift"),
     "config/b.json": defaults("pod"),
   };
@@ -113,7 +114,14 @@ test("-prune keeps what a token, role, binding rule, namespace or gateway may us
   expect(await world.apply(files, "prune", "-dry-run")).toContain(
     "keep    acl-policy free (no file; -prune deletes it)",
   );
-  expect(actions(await world.apply(files, "prune", "-prune"))).toEqual([
+  const pruned = await world.sync(files, "prune", "-prune");
+  expect([pruned.exit, ...(pruned.text.match(/\S+ \S+(?=: the token \S+ holds it)/gu) ?? [])]).toEqual([
+    1,
+    "acl-policy of-kept",
+    "acl-policy of-token",
+    "acl-role kept",
+  ]);
+  expect(actions(pruned.text)).toEqual([
     "delete acl-policy free",
     "keep acl-policy of-file (the acl-role new uses it)",
     "keep acl-policy of-kept (the acl-role kept uses it)",
@@ -131,14 +139,24 @@ test("-prune keeps what a token, role, binding rule, namespace or gateway may us
     "keep file-system-certificate cert (the api-gateway edge uses it)",
   ]);
   expect(await world.call<unknown[]>("GET query")).toHaveLength(1);
-  expect((await world.sync(files, "prune", "-check -prune")).exit).toBe(0);
+  const exitOf = async (flags: string): Promise<number> => (await world.sync(files, "prune", flags)).exit;
+  expect([await exitOf("-check -prune"), await exitOf("-dry-run -prune"), await exitOf("-check")]).toEqual([
+    2, 1, 0,
+  ]);
+
+  for (const way of ["policy delete -name=of-token", "role delete -name=kept"]) await world.run(`acl ${way}`);
+  expect([await exitOf("-prune"), await exitOf("-check -prune")]).toEqual([0, 0]);
+  await world.call("PUT acl/token?ns=team", {});
+  expect((await world.sync(files, "prune", "-prune")).text).toMatch(
+    /acl-role ns-role: the token \S+ holds it/u,
+  );
 });
 
 test("-exclude and -kind keep the objects that they leave out", async () => {
   const files = {
     "config/local/x.json": defaults("ex-a"),
     "config/b.json": defaults("ex-b"),
-    "policies/ex.hcl": "",
+    "policies/ex.hcl": noRules,
   };
   await world.apply(files, "ex");
   const changed = { "config/local/x.json": defaults("ex-a", "tcp"), "config/b.json": defaults("ex-b") };
@@ -150,6 +168,56 @@ test("-exclude and -kind keep the objects that they leave out", async () => {
 
   const text = await world.apply(files, "ex", "-exclude=local -exclude=lokal");
   expect(text).toEndWith("2 unchanged\nWarning: -exclude=lokal matches no file and no object\n");
+});
+
+test("-prune deletes nothing after a mistyped folder or exclusion", async () => {
+  const denial = intentions("typo", { Name: "web", Action: "deny" });
+  const rest = {
+    "policies/typo-kept.hcl": readRule,
+    "README.md": "",
+    LICENSE: "",
+    "scripts/typo.json": { run: 1 },
+    "scripts/ci/run.sh": "",
+    ".github/ci.yml": "",
+  };
+  const dropped = { "config/a.json": denial, "policies/typo.hcl": readRule, "roles/typo.json": role("typo") };
+  await world.apply({ ...rest, ...dropped }, "typo");
+
+  const stray = await world.sync(
+    { ...rest, "configs/mesh/a.json": denial, "policy/typo.hcl": readRule, "typo.json": role("typo") },
+    "typo",
+    "-prune",
+  );
+  expect([stray.exit, ...(stray.text.match(/\S+ defines .*/gu) ?? [])]).toEqual([
+    1,
+    "configs/mesh/a.json defines the service-intentions typo, but is not in config/",
+    "policy/typo.hcl defines the acl-policy typo, but is not in policies/",
+    "typo.json defines the acl-role typo, but is not in roles/",
+  ]);
+  expect(await world.sync(rest, "typo", "-prune -exclude=/role/")).toEqual({
+    exit: 1,
+    text: expect.stringContaining("give it a wildcard: -exclude='/rol[e]/'"),
+  });
+
+  const patterns = ["*.txt", "/rol[e]/", "README.md", "LICENSE", "run.sh", ".github/ci.yml", "old/"].map(
+    (one) => `-exclude=${one}`,
+  );
+  expect(
+    await world.apply({ ...rest, "old/a.json": denial }, "typo", `-prune ${patterns.join(" ")}`),
+  ).toContain("3 to delete");
+});
+
+test("a renamed policy removes no denial, unless it covers fewer datacenters", async () => {
+  const files = (name: string): Files => ({
+    [`policies/${name}.hcl`]: 'key "a" { policy = "deny" }',
+    "roles/renamed.json": role(name),
+  });
+  await world.apply(files("name-1"), "renamed");
+  const narrowed = { ...files("name-2"), "policies/name-2.meta.json": { Datacenters: ["dc2"] } };
+  expect(
+    (await world.apply(narrowed, "renamed", "-prune -dry-run")).match(/removes a denial/gu),
+  ).toHaveLength(2);
+  expect(await world.apply(files("name-2"), "renamed", "-prune")).not.toContain("denial");
 });
 
 test("the plan flags each removed denial", async () => {
@@ -318,11 +386,17 @@ test("refuses a plan that removes the caller's acl:write, even for a moment", as
     { "policies/ci.meta.json": { Datacenters: ["dc2"] } },
     { "roles/ci.json": role() },
     { "policies/ci-deny.hcl": 'acl = "deny"', "roles/ci.json": role("ci", "ci-deny") },
-    { "policies/ci.hcl": "", "policies/ci2.hcl": 'acl = "write"', "roles/ci.json": role("ci2") },
   ]) {
     const { exit, text } = await world.sync({ ...files, ...changes }, "ci", flags);
     expect([exit, text]).toEqual([1, expect.stringContaining("would remove acl:write")]);
   }
+  const moved = {
+    "policies/ci.hcl": noRules,
+    "policies/ci3.hcl": files["policies/ci.hcl"],
+    "roles/ci.json": role("ci3"),
+  };
+  await world.apply(moved, "ci", flags);
+  await world.apply(files, "ci", `${flags} -prune`);
   const renamed = { "policies/ci2.hcl": 'acl = "write"\noperator = "read"', "roles/ci.json": role("ci2") };
   expect(actions(await world.apply(renamed, "ci", `${flags} -prune`))).toEqual(["delete acl-policy ci"]);
 });
@@ -365,11 +439,19 @@ test("stops at a filtered list, and checks with a read-only token", async () => 
   expect(checked).toEqual({ exit: 2, text: expect.stringContaining("1 to update, 0 to adopt, 1 to delete") });
 });
 
-test("a federation keeps policies and roles, and a secondary writes only queries", async () => {
-  const files = { "policies/fed.hcl": "", "roles/fed.json": role(), "config/a.json": defaults("fed") };
+test("-prune asks each datacenter for its tokens, and a secondary writes only queries", async () => {
+  const files = { "policies/fed.hcl": noRules, "roles/fed.json": role(), "config/a.json": defaults("fed") };
   await world.apply(files, "fed");
   const primary = world.cluster.network.address(1);
-  world.startAgent("second", 3, "-server", "-bootstrap", "-datacenter=dc2", `-retry-join-wan=${primary}`);
+  const second = world.startAgent(
+    "second",
+    3,
+    "-server",
+    "-bootstrap",
+    "-datacenter=dc2",
+    "-hcl=acl { enable_token_replication = true }",
+    `-retry-join-wan=${primary}`,
+  );
   const inSecondary = "-datacenter=dc2";
   await until(
     "replication",
@@ -389,10 +471,17 @@ test("a federation keeps policies and roles, and a secondary writes only queries
     expect.objectContaining({ Name: "fed-b" }),
   );
 
-  expect(actions(await world.apply({}, "fed", pruneAll))).toEqual([
-    "keep acl-policy fed (local tokens in dc2 may use it)",
-    "keep acl-role fed (local tokens in dc2 may use it)",
+  expect((await world.run(`acl token create -local -role-name=fed -http-addr=${second.url}`)).exit).toBe(0);
+  const pruned = await world.sync({}, "fed", pruneAll);
+  expect([pruned.exit, ...actions(pruned.text)]).toEqual([
+    1,
+    "delete acl-policy fed",
+    "keep acl-role fed (the token ID in dc2 uses it)",
     "delete service-defaults fed",
+  ]);
+  await second.end("SIGKILL");
+  expect(actions(await world.apply({}, "fed", pruneAll))).toEqual([
+    "keep acl-role fed (local tokens in dc2 may use it)",
   ]);
 });
 
@@ -401,6 +490,8 @@ test("without ACLs, syncs the rest and refuses policies", async () => {
   const flags = `-http-addr=${agent.url}`;
   const files = { "config/a.json": defaults("a") };
   await until("a leader", async () => (await world.sync(files, "o", `${flags} -prune`)).exit === 0);
-  expect((await world.sync({ ...files, "policies/a.hcl": "" }, "o", flags)).text).toContain("ACLs disabled");
+  expect((await world.sync({ ...files, "policies/a.hcl": noRules }, "o", flags)).text).toContain(
+    "ACLs disabled",
+  );
   expect((await world.export(flags)).text).toContain("Exported 0 objects");
 });

@@ -113,6 +113,19 @@ async function seed(): Promise<void> {
     ],
   });
   await world.call("PUT acl/role", { Name: "r".repeat(255) });
+  await world.call("PUT acl/auth-method", jwtMethod);
+  for (const Selector of ['value.team == "ops"', 'value.team == "OPS"']) {
+    await world.call("PUT acl/binding-rule", {
+      AuthMethod: "staff",
+      Selector,
+      BindType: "service",
+      BindName: "${value.team}",
+    });
+  }
+  await world.call("POST query", {
+    Template: { Type: "name_prefix_match" },
+    Service: { Service: "${name.full}" },
+  });
   await world.call("POST query", {
     Name: "near",
     Service: { Service: "web", Tags: ["b", "a"], Failover: { NearestN: 2 }, NodeMeta: { a: "" } },
@@ -128,19 +141,20 @@ async function seed(): Promise<void> {
 test("the first sync of an export adds only marks, and its files recreate the objects", async () => {
   await seed();
   const { files, text } = await world.export();
-  expect(text).toStartWith("Exported 24 objects");
+  expect(text).toStartWith("Exported 27 objects");
   expect(Object.keys(files)).toContainValues([
     "policies/team%2Fread.hcl",
+    "binding-rules/staff.json",
     "config/service-intentions/%2A.json",
     "config/service-defaults/%63on.json",
   ]);
 
   const steps = (await world.apply(files, "all")).split("\n").slice(0, -3);
-  expect(steps.filter((line) => !/^adopt {3}\S+ \S+$/u.test(line))).toEqual([]);
+  expect(steps.filter((line) => !/^adopt {3}\S+ (?:\S+|staff: .*")$/u.test(line))).toEqual([]);
   expect(new Set([...steps.map((line) => line.split(/ +/u)[1]), "prepared-query"])).toEqual(
     new Set(syncKinds("")),
   );
-  const clean = { exit: 0, text: "Plan: 0 to create, 0 to update, 0 to adopt, 0 to delete, 24 unchanged\n" };
+  const clean = { exit: 0, text: "Plan: 0 to create, 0 to update, 0 to adopt, 0 to delete, 27 unchanged\n" };
   expect(await world.sync(files, "all", "-check -prune -strict")).toEqual(clean);
   expect(await world.call("GET acl/policy/name/team%2Fread")).toMatchObject({
     Description: "Reads ü [managed-by: all]",
@@ -153,11 +167,11 @@ test("the first sync of an export adds only marks, and its files recreate the ob
   });
   expect((await world.export()).text).toContain("Skipped service-defaults web: it is managed by all\n");
 
-  expect(await world.apply({}, "all", "-prune -allow-empty")).toContain("22 to delete");
+  expect(await world.apply({}, "all", "-prune -allow-empty")).toContain("24 to delete");
   for (const { ID } of await world.call<{ ID: string }[]>("GET query")) {
     await world.call(`DELETE query/${ID}`);
   }
-  expect(await world.apply(files, "all")).toContain("24 to create");
+  expect(await world.apply(files, "all")).toContain("27 to create");
   expect(await world.sync(files, "all", "-check -prune -strict")).toEqual(clean);
 });
 
@@ -190,7 +204,11 @@ test("an export skips secrets and foreign objects, and a plan hides secrets", as
   const { ID } = await world.call<{ ID: string }>("POST query", { Session, Service: { Service: "web" } });
 
   const { files, text } = await world.export();
-  expect(Object.keys(files).sort()).toEqual(["queries/geo-.json", "queries/near.json"]);
+  expect(Object.keys(files).sort()).toEqual([
+    "queries/catch-all.json",
+    "queries/geo-.json",
+    "queries/near.json",
+  ]);
   expect(text.split("\n")).toContainValues([
     "Skipped service-router billing: Routes[0].Destination.RequestHeaders.Set.Authorization looks secret",
     "Skipped jwt-provider hmac: JSONWebKeySet.Local.JWKS looks secret",
@@ -218,6 +236,33 @@ test("an export skips secrets and foreign objects, and a plan hides secrets", as
   for (const hidden of [secret, rootToken, ID]) {
     expect(text + changed + pruned + refused.text).not.toContain(hidden);
   }
+});
+
+test("an export writes Lua scripts and cookie matches, unless they hold a secret", async () => {
+  const lua = (Name: string, Script: string): object => ({
+    ...defaults(Name),
+    EnvoyExtensions: [
+      { Name: "builtin/lua", Arguments: { ProxyType: "connect-proxy", Listener: "inbound", Script } },
+    ],
+  });
+  const cookie = (Name: string, Regex: string): object => ({
+    Kind: "service-router",
+    Name,
+    Routes: [{ Match: { HTTP: { Header: [{ Name: "Cookie", Regex }] } } }],
+  });
+  const written = [
+    lua("plain", "function envoy_on_request(h) for key, v in pairs(h:headers()) do h:logInfo(key) end end"),
+    lua("keyed", 'function envoy_on_request(h) h:headers():add("x-api-key", "abc") end'),
+    cookie("plain", ".*canary=true.*"),
+    cookie("keyed", "session=abc"),
+  ];
+  for (const entry of written) await world.call("PUT config", entry);
+  const { files, text } = await world.export("-kind=config");
+  expect(Object.keys(files).sort()).toEqual([
+    "config/service-defaults/plain.json",
+    "config/service-router/plain.json",
+  ]);
+  expect(text.match(/keyed: .* looks secret/gu)).toHaveLength(2);
 });
 
 test("an export needs an empty directory", async () => {
@@ -261,7 +306,6 @@ test("a run covers one namespace, by default that of its token", async () => {
     "keep    acl-role dev (the token cannot read the binding rules",
   );
 
-  await world.call("PUT acl/auth-method", jwtMethod);
   await world.call("PUT acl/binding-rule", { AuthMethod: jwtMethod.Name, BindType: "role", BindName: "dev" });
   expect(await world.apply({}, "all", "-namespace=team -prune -allow-empty")).toContain(
     "keep    acl-role dev (the binding rule",

@@ -53,6 +53,12 @@ export class World implements AsyncDisposable {
     await this.untilAnswers("GET acl/token/self");
   }
 
+  /** Starts only a server, which answers from no cache. */
+  async startAlone(): Promise<void> {
+    this.url = this.startAgent("server", 1, "-server", "-bootstrap").url;
+    await this.untilAnswers("GET acl/token/self");
+  }
+
   async untilAnswers(line: string): Promise<void> {
     const answers = (): Promise<boolean> =>
       this.call(line).then(
@@ -143,6 +149,7 @@ export const intentions = (Name: string, ...Sources: readonly object[]): object 
   Name,
   Sources,
 });
+export const noRules = "# No rules\n";
 export const readRule = 'key_prefix "" { policy = "read" }\n';
 
 const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });

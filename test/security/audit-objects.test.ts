@@ -455,7 +455,7 @@ test(
       "queries/git.json": { Service: { Service: "web" } },
     };
     await world.apply(objects, "platform", flags);
-    await world.apply({ ...objects, "policies/git.hcl": "" }, "platform", flags);
+    await world.apply({ ...objects, "policies/git.hcl": "# none" }, "platform", flags);
     await world.apply({}, "platform", flags);
 
     await completion(await send("GET /v1/kv/secret/a"));

@@ -8,7 +8,10 @@ export class AwsIdentities {
   readonly #tags: readonly string[];
   readonly #fields = new IdentityFields(IamFields);
 
-  constructor({ EnableIAMEntityDetails: hasDetails, IAMEntityTags: tags }: AwsSettings) {
+  constructor({
+    EnableIAMEntityDetails: hasDetails,
+    IAMEntityTags: tags,
+  }: Pick<AwsSettings, "EnableIAMEntityDetails" | "IAMEntityTags">) {
     this.#tags = tags;
     const always = ["entity_name", "entity_id", "account_id"];
     const more = ["entity_path", ...tags.map((tag) => `entity_tags.${tag}`)];

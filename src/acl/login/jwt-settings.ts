@@ -142,7 +142,7 @@ export class ClaimIdentities {
   readonly #names: readonly string[];
   readonly #fields = new IdentityFields(ClaimFields);
 
-  constructor({ ClaimMappings }: ClaimSettings) {
+  constructor({ ClaimMappings }: Pick<ClaimSettings, "ClaimMappings">) {
     this.#names = Object.values(ClaimMappings);
     this.bindingSchema = this.#fields.bindingSchema(this.#names.map((name) => `value.${name}`));
   }

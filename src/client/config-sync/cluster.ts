@@ -1,15 +1,17 @@
 /** Reads a cluster for `config sync` and `config export`. All reads are consistent, and a filtered list rejects. */
 import * as codes from "../../domain/errors/codes.ts";
 import { hasCode } from "../../domain/errors/match.ts";
+import { anyNamespace } from "../../domain/namespaces.ts";
 import { forEachConcurrent } from "../../lib/async/for-each-concurrent.ts";
 import { at, listAt, textAt } from "../../lib/text/json-path.ts";
 import { Namespace } from "../../wire/namespaces/structs.ts";
 import type { Codec, JsonValue } from "../../wire/schema/codec.ts";
 import { fromJsonValue } from "../../wire/schema/struct.ts";
 import { ExpandedTokenInfo } from "../../wire/structs/acl-requests.ts";
-import { AclBindingRule, AclPolicy, AclRole, AclToken } from "../../wire/structs/acl.ts";
+import { AclAuthMethod, AclBindingRule, AclPolicy, AclRole, AclToken } from "../../wire/structs/acl.ts";
+import { hasStatus } from "../../wire/structs/config/entry.ts";
 import { PreparedQuery } from "../../wire/structs/prepared-query.ts";
-import { aclBindingRules, aclPolicies, aclRoles, aclTokens } from "../acl/store.ts";
+import { aclAuthMethods, aclBindingRules, aclPolicies, aclRoles, aclTokens } from "../acl/store.ts";
 import { agentSelf } from "../agent/agent.ts";
 import { catalogDatacenters } from "../catalog/catalog.ts";
 import { StatusError } from "../http/errors.ts";
@@ -22,17 +24,21 @@ import { HiddenContentError, readEntries } from "../sites/content.ts";
 import { without } from "../snapshot/fields.ts";
 import {
   entryOfCluster,
-  isAclKind,
+  isAnonymousQuery,
+  isPolicyOrRole,
   keyOf,
   policyObject,
   queryKind,
   queryObject,
   roleObject,
+  ruleKind,
+  ruleObject,
   type SyncObject,
 } from "./objects.ts";
 
-export type { AclPolicy, AclRole, AclToken, ExpandedTokenInfo };
+export type { AclAuthMethod, AclPolicy, AclRole, AclToken, ExpandedTokenInfo };
 export const emptyPolicy = AclPolicy.zero;
+export const emptyToken = AclToken.zero;
 
 export interface LiveObject extends SyncObject {
   /** The name, for a config entry. */
@@ -40,6 +46,12 @@ export interface LiveObject extends SyncObject {
   readonly modifyIndex: number;
   /** True for intentions with IDs, which a write of the entry removes. */
   readonly hasLegacyIds?: boolean;
+  /** The entry as it was read, if servers maintain a `Status` in it. */
+  readonly row?: JsonRecord;
+  /** Replaces `keyOf` for an object that no file can define, which is an unnamed query. */
+  readonly key?: string;
+  /** Set for all but one of identical binding rules. */
+  readonly isCopy?: boolean;
 }
 
 export interface Topology {
@@ -60,6 +72,8 @@ export interface ClusterState {
 export interface ClusterSelection {
   readonly kinds: readonly string[];
   readonly namespace: string;
+  /** Of identical binding rules, a file stands for that of this owner. */
+  readonly owner?: string;
   /** Returns the rules of a listed policy if its hash proves them, which saves a request. */
   knownRules?(listed: AclPolicy, hash: string): string | undefined;
   onRead(count: number): void;
@@ -112,19 +126,52 @@ async function readPolicies(client: HttpClient, selection: ClusterSelection): Pr
   return policies;
 }
 
-async function readKind(client: HttpClient, kind: string, namespace: string): Promise<readonly LiveObject[]> {
+async function readRuleObjects(
+  client: HttpClient,
+  owner: string | undefined,
+): Promise<readonly LiveObject[]> {
+  const rank = (rule: LiveObject): number => [owner, "", rule.owner].indexOf(rule.owner);
+  const rules = (await readBindingRules(client)).map((row) => located(ruleObject(row), row));
+  return [...Map.groupBy(rules, keyOf).values()].flatMap((copies) =>
+    copies
+      .sort((a, b) => rank(a) - rank(b))
+      .map((rule, place) =>
+        place === 0 ? rule : { ...rule, name: `${rule.name} (copy ${rule.id})`, isCopy: true },
+      ),
+  );
+}
+
+async function readKind(
+  client: HttpClient,
+  kind: string,
+  { namespace, owner }: ClusterSelection,
+): Promise<readonly LiveObject[]> {
+  if (kind === ruleKind) return readRuleObjects(client, owner);
   if (kind === queryKind) {
     const queries = await readList(client, apiRoute("GET /v1/query"), {
       codec: PreparedQuery,
       items: "queries",
     });
-    return queries.map((row) => located(queryObject(row), row));
+    return queries.map((row) => ({
+      ...located(queryObject(row), row),
+      ...(isAnonymousQuery(row) && { key: row.ID }),
+    }));
   }
 
-  return (await readEntries(client, kind, consistent)).map((row) => {
+  // The default namespace also lists the intentions for all namespaces, which no run covers.
+  const rows = (await readEntries(client, kind, consistent)).filter(
+    (row) => row["Namespace"] !== anyNamespace,
+  );
+  return rows.map((row) => {
     const object = entryOfCluster(kind, row, namespace);
     const hasLegacyIds = listAt(row, "Sources").some((source) => textAt(source, "LegacyID") !== "");
-    return { ...object, id: object.name, modifyIndex: Number(row["ModifyIndex"]), hasLegacyIds };
+    return {
+      ...object,
+      id: object.name,
+      modifyIndex: Number(row["ModifyIndex"]),
+      hasLegacyIds,
+      ...(hasStatus(kind) && { row }),
+    };
   });
 }
 
@@ -137,7 +184,7 @@ const namespacePolicy = "namespace-management";
 
 export async function readCluster(client: HttpClient, selection: ClusterSelection): Promise<ClusterState> {
   const { kinds, namespace } = selection;
-  const hasAcl = kinds.some(isAclKind);
+  const hasAcl = kinds.some(isPolicyOrRole);
   const policies = hasAcl ? await readPolicies(client, selection) : [];
   const roles = hasAcl ? await readList(client, aclRoles.list, { codec: AclRole, items: "roles" }) : [];
   const lists: (readonly LiveObject[])[] = [
@@ -149,20 +196,22 @@ export async function readCluster(client: HttpClient, selection: ClusterSelectio
   ];
   selection.onRead(roles.length);
 
-  for (const kind of kinds.filter((one) => !isAclKind(one))) {
-    const found = await readKind(client, kind, namespace);
+  for (const kind of kinds.filter((one) => !isPolicyOrRole(one))) {
+    const found = await readKind(client, kind, selection);
     lists.push(found);
     selection.onRead(found.length);
   }
 
-  // An unnamed query has only its ID.
-  const keyed = lists.flat().map((one) => [one.name === "" ? one.id : keyOf(one), one] as const);
+  const keyed = lists.flat().map((one) => [one.key ?? keyOf(one), one] as const);
   return { objects: new Map(keyed), policies, roles };
 }
 
+/** Names another datacenter or namespace than that of the run. */
+export type Elsewhere = Readonly<Partial<Record<"dc" | "ns", string>>>;
+
 /** Lists the tokens without their secrets. */
-export function readTokens(client: HttpClient): Promise<readonly AclToken[]> {
-  return readList(client, aclTokens.list, { codec: AclToken, items: "tokens" });
+export function readTokens(client: HttpClient, query: Elsewhere = {}): Promise<readonly AclToken[]> {
+  return readList(client, { ...aclTokens.list, query }, { codec: AclToken, items: "tokens" });
 }
 
 /** Returns the caller's token without its secret; `undefined` if the request has none. */
@@ -185,16 +234,33 @@ export async function readExpansion(client: HttpClient, accessor: string): Promi
   return decode(ExpandedTokenInfo, (await read(client, route, { ...consistent, to: anyObject })).value);
 }
 
-/** Reads the run's namespace, unless `query` names another. */
-export function readBindingRules(
+/** A datacenter without local tokens has no rules. */
+export async function readBindingRules(
   client: HttpClient,
-  query: { readonly ns?: string } = {},
+  query: Elsewhere = {},
 ): Promise<readonly AclBindingRule[]> {
-  return readList(
-    client,
-    { ...aclBindingRules.list, query },
-    { codec: AclBindingRule, items: "binding rules" },
-  );
+  try {
+    return await readList(
+      client,
+      { ...aclBindingRules.list, query },
+      { codec: AclBindingRule, items: "binding rules" },
+    );
+  } catch (error) {
+    if (error instanceof StatusError && hasCode(error.body, codes.tokenReplicationOff)) return [];
+    throw error;
+  }
+}
+
+/** Returns `undefined` if the datacenter and namespace have no such method. */
+export async function readAuthMethod(client: HttpClient, name: string): Promise<AclAuthMethod | undefined> {
+  try {
+    const route = { ...aclAuthMethods.item("GET", name), method: "GET" } as const;
+    return decode(AclAuthMethod, (await read(client, route, { ...consistent, to: anyObject })).value);
+  } catch (error) {
+    if (!(error instanceof StatusError)) throw error;
+    if (error.status === 404 || hasCode(error.body, codes.tokenReplicationOff)) return undefined;
+    throw error;
+  }
 }
 
 /** Returns `undefined` if ACLs hide some of them. */

@@ -1,4 +1,5 @@
 /** The objects that `config sync` manages, in one form for files and for the cluster. */
+import { lowerName } from "../../domain/lower-name.ts";
 import { foldNamespace, namespaceText } from "../../domain/namespaces.ts";
 import { reservedIdPrefix } from "../../domain/well-known-names.ts";
 import { must } from "../../lib/assert.ts";
@@ -6,13 +7,15 @@ import { DecodeError } from "../../lib/errors.ts";
 import { firstViolation } from "../../lib/rules.ts";
 import { parseExactJson } from "../../lib/text/exact-json.ts";
 import { at, listAt, textAt } from "../../lib/text/json-path.ts";
+import { querySizeProblem, withoutAdmittedPattern } from "../../wire/queries/query-limits.ts";
+import { isTemplate, QueryTemplate, TemplateProblem } from "../../wire/queries/query-template.ts";
 import { queryRules } from "../../wire/queries/query-rules.ts";
 import type { Codec, JsonObject } from "../../wire/schema/codec.ts";
 import { list } from "../../wire/schema/collections.ts";
 import { fromLooseJson, plainName } from "../../wire/schema/loose-json.ts";
 import { str } from "../../wire/schema/scalars.ts";
 import { fromJsonValue, struct } from "../../wire/schema/struct.ts";
-import { AclRole } from "../../wire/structs/acl.ts";
+import { AclBindingRule, AclRole } from "../../wire/structs/acl.ts";
 import { AnyConfigEntry, nameOfEntry, type ConfigEntry } from "../../wire/structs/config/entry.ts";
 import { entryFromJson } from "../../wire/structs/config/from-json.ts";
 import { isNamespacedKind } from "../../wire/structs/config/references.ts";
@@ -20,17 +23,27 @@ import { entryProblem, nameProblem, normalizeEntry } from "../../wire/structs/co
 import { PreparedQuery } from "../../wire/structs/prepared-query.ts";
 import { toRecord, type JsonRecord } from "../json/shape.ts";
 import { entryKinds, policyKind, withoutDefaultTenancy } from "../sites/content.ts";
-import { without, withoutDerived } from "../snapshot/fields.ts";
+import { changedPaths, without, withoutDerived } from "../snapshot/fields.ts";
 import { objectKinds } from "../snapshot/restore-kinds.ts";
 import { markKey, splitMark, withMark } from "./mark.ts";
 
 export { policyKind };
 export const roleKind = "acl-role";
+export const ruleKind = "acl-binding-rule";
 export const queryKind = "prepared-query";
 export const intentionsKind = "service-intentions";
 
-export function isAclKind(kind: string): boolean {
+export function isPolicyOrRole(kind: string): boolean {
   return kind === policyKind || kind === roleKind;
+}
+
+export function isAclKind(kind: string): boolean {
+  return isPolicyOrRole(kind) || kind === ruleKind;
+}
+
+/** Tests for a kind that is not replicated, so that a secondary datacenter writes it too. */
+export function isLocalKind(kind: string): boolean {
+  return kind === queryKind || kind === ruleKind;
 }
 
 /** Returns the kinds that a namespace can have, in the order of creation. */
@@ -38,8 +51,8 @@ export function syncKinds(namespace: string): readonly string[] {
   const entries = entryKinds.filter((kind) => kind !== "inline-certificate" && kind !== "sameness-group");
   const managed =
     namespace === ""
-      ? [policyKind, roleKind, ...entries, queryKind]
-      : [policyKind, roleKind, ...entries.filter(isNamespacedKind)];
+      ? [policyKind, roleKind, ruleKind, ...entries, queryKind]
+      : [policyKind, roleKind, ruleKind, ...entries.filter(isNamespacedKind)];
   return [...objectKinds.keys()].filter((kind) => managed.includes(kind));
 }
 
@@ -56,13 +69,15 @@ export interface SyncObject {
   readonly externalSource: string;
   /** The reason why it is never written. */
   readonly exemption?: string | undefined;
-  /** Validates it as a server does, apart from its relations to others. */
-  problem?(): string | undefined;
+  /** The normalized form of a config entry. */
+  readonly entry?: ConfigEntry | undefined;
+  /** Validates it as a server does, apart from its relations to others. Some limits refuse only growth. */
+  problem?(stored?: SyncObject): string | undefined;
 }
 
-/** Servers ignore the case of names. */
+/** Servers ignore the case of names. That of a binding rule is its content. */
 export function keyOf({ kind, name }: Pick<SyncObject, "kind" | "name">): string {
-  return `${kind} ${name.toLowerCase()}`;
+  return `${kind} ${kind === ruleKind ? name : lowerName(name)}`;
 }
 
 /** Returns the request body with the owner's mark. A query has no field for one. */
@@ -169,8 +184,48 @@ export function parseRole(given: JsonRecord, namespace: string): AclRole {
   return role;
 }
 
-function queryExemption({ Name, Token, Session }: PreparedQuery): string | undefined {
-  if (Name === "") return "it has no name";
+/** A rule has no name, so its method and its effect identify it. */
+export function ruleObject(rule: AclBindingRule): SyncObject {
+  const { AuthMethod, Selector, BindType, BindName } = rule;
+  const { Description, owner } = splitMark(rule.Description);
+  const BindVars = rule.BindVars?.Name ? { Name: rule.BindVars.Name } : null;
+  const fields = compact({ Description, Selector, BindType, BindName, BindVars });
+  const name = [
+    `${AuthMethod.toLowerCase()}: ${BindType} ${BindName}`,
+    ...(BindVars === null ? [] : [`for ${JSON.stringify(BindVars.Name)}`]),
+    ...(Selector === "" ? [] : [`if ${Selector}`]),
+  ].join(" ");
+  return { kind: ruleKind, name, fields, body: { AuthMethod, ...fields }, owner, externalSource: "" };
+}
+
+/** Decodes an item of a method's file, or a body. Throws `DecodeError`. */
+export function parseRule(given: JsonRecord, namespace: string): AclBindingRule {
+  const rule = decodeStrictly(AclBindingRule, given);
+  requireNamespace(rule.Namespace, namespace);
+  return rule;
+}
+
+/** Returns the folded name of a binding rule's auth method. */
+export function methodOf({ body }: SyncObject): string {
+  return textAt(body, "AuthMethod").toLowerCase();
+}
+
+/** A cluster has at most one template without a name, which matches all names. Other unnamed queries have an ID. */
+export function isAnonymousQuery(query: PreparedQuery): boolean {
+  return query.Name === "" && !isTemplate(query);
+}
+
+function queryProblem(query: PreparedQuery, stored: PreparedQuery | undefined): string | undefined {
+  const problem =
+    firstViolation(queryRules, withoutAdmittedPattern(query, stored)) ?? querySizeProblem(query, stored);
+  if (problem !== undefined || !isTemplate(query)) return problem;
+  const template = QueryTemplate.compile(query);
+  return template instanceof TemplateProblem ? template.text : undefined;
+}
+
+function queryExemption(query: PreparedQuery): string | undefined {
+  const { Token, Session } = query;
+  if (isAnonymousQuery(query)) return "it has no name";
   if (Token !== "") return "it has a token";
   return Session === "" ? undefined : "it has a session";
 }
@@ -186,11 +241,12 @@ export function queryObject(query: PreparedQuery): SyncObject {
     kind: queryKind,
     name: query.Name,
     fields: body,
-    body,
+    // Without `Name`, a file takes it from its path.
+    body: { Name: query.Name, ...body },
     owner: "",
     externalSource: "",
     exemption: queryExemption(query),
-    problem: () => firstViolation(queryRules, query),
+    problem: (stored) => queryProblem(query, stored && parseQuery(stored.body)),
   };
 }
 
@@ -215,6 +271,12 @@ function writableFields(kind: string, entry: JsonRecord, namespace: string): Jso
   return namespace === "" ? toRecord(withoutDefaultTenancy(fields)) : fields;
 }
 
+function markedProblem(entry: ConfigEntry): string | undefined {
+  const problem = entryProblem({ ...entry, Meta: { ...entry.Meta, [markKey]: "" } });
+  if (problem === undefined) return undefined;
+  return entryProblem(entry) ?? problem.replace(/(?<=count \d+)\b/u, ", of which the owner's mark takes one");
+}
+
 function entryObject(entry: ConfigEntry, body: JsonRecord, namespace: string): SyncObject {
   const { Kind: kind } = entry;
   const normal = normalizeEntry({ ...entry, Namespace: namespace });
@@ -235,7 +297,8 @@ function entryObject(entry: ConfigEntry, body: JsonRecord, namespace: string): S
     body: { ...without(body, metaNames), ...(Object.keys(Meta).length > 0 && { Meta }) },
     owner: textAt(entry.Meta, markKey),
     externalSource: textAt(entry.Meta, "external-source"),
-    problem: () => nameProblem(normal) ?? entryProblem(normal),
+    entry: normal,
+    problem: () => nameProblem(normal) ?? markedProblem(normal),
   };
 }
 
@@ -257,6 +320,28 @@ export function entryOfCluster(kind: string, row: JsonRecord, namespace: string)
   // Consul returns some kinds without their `Kind`.
   const body = { Kind: kind, ...writableFields(kind, row, namespace) };
   return entryObject(entryFromJson(body as JsonObject), body, namespace);
+}
+
+/**
+ * Returns the new intentions of a destination, plus the old sources that they do not name. Each connection is then
+ * decided by its old or its new rule, whichever state the wildcard destination is in.
+ */
+export function unitedIntentions(live: SyncObject, wanted: SyncObject, namespace: string): SyncObject {
+  const [before, after] = [live, wanted].map(({ entry }) => {
+    const row = toRecord(parseExactJson(AnyConfigEntry.json(must(entry, "intentions are an entry"))));
+    return writableFields(intentionsKind, row, namespace);
+  });
+  const named = new Set(sourcesOf(wanted).map(([label]) => label));
+  // The old rule cannot be kept under another JWT requirement.
+  const keepsJwt = changedPaths(at(before, "JWT"), at(after, "JWT")).length === 0;
+  const others = listAt(before, "Sources")
+    .filter((source) => !named.has(sourceLabel(source, namespace)))
+    .map((source) => (keepsJwt ? source : { ...without(toRecord(source), ["Permissions"]), Action: "deny" }));
+  return entryOfCluster(
+    intentionsKind,
+    { ...after, Sources: [...listAt(after, "Sources"), ...others] },
+    namespace,
+  );
 }
 
 export function policyNamesOf({ body }: SyncObject): readonly string[] {

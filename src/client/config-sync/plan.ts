@@ -1,18 +1,17 @@
-/** Compares files with a cluster, and orders the writes. */
+/** Compares files with a cluster. */
 import { must } from "../../lib/assert.ts";
-import { at, listAt } from "../../lib/text/json-path.ts";
 import { changedPaths } from "../snapshot/fields.ts";
 import { objectKinds } from "../snapshot/restore-kinds.ts";
 import type { ObjectWrite } from "../snapshot/restore-writes.ts";
 import type { ClusterState, LiveObject } from "./cluster.ts";
 import {
-  intentionsKind,
-  isAclKind,
+  isPolicyOrRole,
   keyOf,
   markedBody,
   policyKind,
   queryKind,
-  sourcesOf,
+  methodOf,
+  ruleKind,
   type SyncObject,
 } from "./objects.ts";
 
@@ -27,6 +26,10 @@ export interface PlanStep {
   readonly paths: readonly string[];
   /** The reason for `keep`. */
   readonly reason?: string;
+  /** The token that keeps a policy or role from being pruned. Absent if something only may use it. */
+  readonly holder?: string | undefined;
+  /** Set for a write that precedes the object's own step, and grants only what is granted before and after. */
+  readonly isInterim?: boolean;
 }
 
 export interface PlanInput {
@@ -34,6 +37,8 @@ export interface PlanInput {
   readonly kinds: readonly string[];
   readonly owner: string;
   readonly prune: boolean;
+  /** The folded names of the auth methods that have a file. It replaces the owner's rules, also without `prune`. */
+  readonly methods: ReadonlySet<string>;
   isExcluded(object: SyncObject): boolean;
 }
 
@@ -48,15 +53,15 @@ export function ownershipProblem(object: SyncObject, owner: string): string | un
   return object.exemption;
 }
 
-function compare(wanted: SyncObject, live: LiveObject | undefined): PlanStep {
+export function compare(wanted: SyncObject, live: LiveObject | undefined, owner: string): PlanStep {
   const { kind, name } = wanted;
   if (live === undefined) return { action: "create", kind, name, wanted, paths: [] };
   // The case of a policy's or role's name has no effect, and Consul refuses to change it.
   const paths = changedPaths(live.fields, wanted.fields).filter(
-    (path) => path !== "Name" || !isAclKind(kind),
+    (path) => path !== "Name" || !isPolicyOrRole(kind),
   );
   const step = { kind, name, wanted, live, paths };
-  if (live.owner === "" && kind !== queryKind) return { ...step, action: "adopt" };
+  if (live.owner !== owner && kind !== queryKind) return { ...step, action: "adopt" };
   return { ...step, action: paths.length > 0 ? "update" : "same" };
 }
 
@@ -70,7 +75,7 @@ function withoutFile(live: LiveObject, prune: boolean): PlanStep {
 
 /** Returns the steps in the order of `kinds`. Deletions still have to pass `protectReferenced`. */
 export function planSteps({ objects }: ClusterState, input: PlanInput): readonly PlanStep[] {
-  const { wanted, kinds, owner, prune } = input;
+  const { wanted, kinds, owner, prune, methods } = input;
   const filed = new Set(wanted.map(keyOf));
   const others = [...objects.values()].filter(
     (live) =>
@@ -80,35 +85,11 @@ export function planSteps({ objects }: ClusterState, input: PlanInput): readonly
       !input.isExcluded(live),
   );
   return [
-    ...wanted.map((one) => compare(one, objects.get(keyOf(one)))),
-    ...others.map((live) => withoutFile(live, prune)),
+    ...wanted.map((one) => compare(one, objects.get(keyOf(one)), owner)),
+    ...others.map((live) =>
+      withoutFile(live, prune || (live.kind === ruleKind && methods.has(methodOf(live)))),
+    ),
   ].sort((a, b) => kinds.indexOf(a.kind) - kinds.indexOf(b.kind) || (a.name < b.name ? -1 : 1));
-}
-
-/** Tests for an entry that servers refuse to delete while these intentions exist. */
-function isNeededBy({ kind, name }: PlanStep, intentions: SyncObject): boolean {
-  const permissions = sourcesOf(intentions).flatMap(([, source]) => listAt(source, "Permissions"));
-  if (kind === "jwt-provider") {
-    const providers = [intentions.fields, ...permissions].flatMap((one) => listAt(one, "JWT", "Providers"));
-    return providers.some((provider) => at(provider, "Name") === name);
-  }
-  const setsProtocol = kind === "proxy-defaults" || (kind === "service-defaults" && name === intentions.name);
-  return setsProtocol && permissions.length > 0;
-}
-
-/**
- * Splits the changes. `last` has the deletions of intentions, roles and policies, which could open or close access if
- * their replacements were refused, and of the entries that those intentions need.
- */
-export function phasesOf(
-  steps: readonly PlanStep[],
-): Readonly<Record<"first" | "last", readonly PlanStep[]>> {
-  const deletions = steps.filter(({ action }) => action === "delete").reverse();
-  const intentions = deletions.flatMap(({ kind, live }) => (kind === intentionsKind ? (live ?? []) : []));
-  const isLast = (step: PlanStep): boolean =>
-    step.kind === intentionsKind || isAclKind(step.kind) || intentions.some((one) => isNeededBy(step, one));
-  const [first, last] = [deletions.filter((step) => !isLast(step)), deletions.filter(isLast)];
-  return { first: [...steps.filter((step) => isChange(step) && step.action !== "delete"), ...first], last };
 }
 
 export function writeOf({ kind, name, wanted, live, paths }: PlanStep, owner: string): ObjectWrite {
@@ -117,7 +98,8 @@ export function writeOf({ kind, name, wanted, live, paths }: PlanStep, owner: st
   const body = wanted && {
     ...markedBody(wanted, owner),
     ...(keepsRules && { Rules: live.body["Rules"] }),
-    ...(isAclKind(kind) && live !== undefined && { Name: live.name }),
+    ...(isPolicyOrRole(kind) && live !== undefined && { Name: live.name }),
+    ...(kind === ruleKind && live !== undefined && { AuthMethod: live.body["AuthMethod"] }),
   };
   const change = body === undefined ? "delete" : "update";
   return {
@@ -126,5 +108,6 @@ export function writeOf({ kind, name, wanted, live, paths }: PlanStep, owner: st
     id: live?.id ?? name,
     modifyIndex: live?.modifyIndex ?? 0,
     body,
+    planned: live?.row,
   };
 }

@@ -1,18 +1,27 @@
 /** Keeps what something may still use. Servers would delete a policy or role, and silently drop the links to it. */
-import { defaultNamespace } from "../../domain/namespaces.ts";
+import { anyNamespace, defaultNamespace, foldNamespace, namespaceOf } from "../../domain/namespaces.ts";
 import { listAt, textAt } from "../../lib/text/json-path.ts";
-import type { AclBindingRule, AclLink } from "../../wire/structs/acl.ts";
+import type { AclBindingRule, AclLink, AclToken } from "../../wire/structs/acl.ts";
 import { StatusError } from "../http/errors.ts";
 import type { HttpClient } from "../http/http-client.ts";
-import { readEntries } from "../sites/content.ts";
+import { HiddenContentError, readEntries } from "../sites/content.ts";
 import {
   readBindingRules,
   readNamespaceRows,
   readTokens,
   type ClusterState,
+  type Elsewhere,
   type Topology,
 } from "./cluster.ts";
-import { isAclKind, keyOf, policyKind, policyNamesOf, roleKind } from "./objects.ts";
+import {
+  isPolicyOrRole,
+  keyOf,
+  parseRule,
+  policyKind,
+  policyNamesOf,
+  roleKind,
+  ruleKind,
+} from "./objects.ts";
 import type { PlanStep } from "./plan.ts";
 
 interface PruneContext {
@@ -22,8 +31,9 @@ interface PruneContext {
   readonly state: ClusterState;
 }
 
-/** Returns the reason to keep an object. */
-type Protection = (step: PlanStep) => string | undefined;
+/** The reason to keep an object, and the token that certainly holds it. */
+type Use = Required<Pick<PlanStep, "reason">> & Pick<PlanStep, "holder">;
+type Protection = (step: PlanStep) => Use | undefined;
 
 const certificateKind = "file-system-certificate";
 
@@ -33,77 +43,172 @@ export async function protectReferenced(
   context: PruneContext,
 ): Promise<readonly PlanStep[]> {
   const deleted = planned.filter(({ action }) => action === "delete").map(({ kind }) => kind);
-  let steps = planned;
-  if (deleted.some(isAclKind)) {
-    steps = protect(steps, await readAclUsers(context));
-    // A role that is kept for its tokens keeps its policies too.
-    steps = protect(steps, roleUsers(steps, context.state));
-  }
+  const steps = deleted.some(isPolicyOrRole)
+    ? protectGrants(planned, context.state, await readAclUsers(planned, context))
+    : planned;
   return deleted.includes(certificateKind) ? protect(steps, await readGatewayUsers(steps, context)) : steps;
 }
 
 function protect(steps: readonly PlanStep[], protection: Protection): readonly PlanStep[] {
   return steps.map((step) => {
-    const reason = step.action === "delete" ? protection(step) : undefined;
-    return reason === undefined ? step : { ...step, action: "keep", reason };
+    const use = step.action === "delete" ? protection(step) : undefined;
+    return use === undefined ? step : { ...step, action: "keep", ...use };
   });
 }
 
-async function readAclUsers({ client, namespace, topology }: PruneContext): Promise<Protection> {
-  const others = topology.datacenters.filter((name) => name !== topology.datacenter);
-  if (others.length > 0) {
-    return ({ kind }) => (isAclKind(kind) ? `local tokens in ${others.join(", ")} may use it` : undefined);
-  }
+export interface AclUsers {
+  /** By the folded ID of the policy or role. */
+  readonly links: ReadonlyMap<string, Use>;
+  /** The binding rules after the plan. */
+  readonly rules: readonly AclBindingRule[];
+  /** Set if some users cannot be read. */
+  readonly doubt: string | undefined;
+}
 
-  const users = new Map<string, string>();
-  const add = (user: string, ...lists: readonly (readonly AclLink[] | null | undefined)[]): void => {
-    for (const { ID } of lists.flatMap((links) => links ?? [])) {
-      users.set(ID.toLowerCase(), `${user} uses it`);
-    }
-  };
-  for (const token of await readTokens(client)) {
-    add(`the token ${token.AccessorID}`, token.Policies, token.Roles);
-  }
-  // The defaults of all namespaces are in the default one.
-  const namespaces = namespace === "" ? await readNamespaceRows(client) : [];
-  for (const { Name, ACLs } of namespaces ?? []) {
-    add(`the namespace ${Name}`, ACLs?.PolicyDefaults, ACLs?.RoleDefaults);
-  }
-
-  const inherited = namespace === "" ? [] : await readDefaultRules(client);
-  const rules = [...(await readBindingRules(client)), ...(inherited ?? [])];
-  return (step) => {
-    if (!isAclKind(step.kind)) return undefined;
-    if (namespaces === undefined) return "the token cannot read all namespaces";
-    if (inherited === undefined) return "the token cannot read the binding rules of the default namespace";
-    const rule = rules.find((one) => mayBind(one, step));
+/** Keeps the policies and roles that have users. */
+export function protectGrants(
+  planned: readonly PlanStep[],
+  state: ClusterState,
+  { links, rules, doubt }: AclUsers,
+): readonly PlanStep[] {
+  const binding = bindingRuleFinder(rules);
+  const useOf = (step: PlanStep, indirect?: Use): Use | undefined => {
+    const uses = [links.get(step.live?.id.toLowerCase() ?? ""), indirect].filter((use) => use !== undefined);
+    const reason = doubt ?? binding(step);
     return (
-      users.get(step.live?.id.toLowerCase() ?? "") ?? (rule && `the binding rule ${rule.ID} may name it`)
+      uses.find(({ holder }) => holder !== undefined) ??
+      uses[0] ??
+      (reason === undefined ? undefined : { reason })
     );
   };
-}
 
-/** An auth method of the default namespace can log in to others. Returns `undefined` if its rules are hidden. */
-function readDefaultRules(client: HttpClient): Promise<readonly AclBindingRule[] | undefined> {
-  return readBindingRules(client, { ns: defaultNamespace }).catch((error: unknown) => {
-    if (error instanceof StatusError && error.status === 403) return undefined;
-    throw error;
-  });
-}
-
-/** A variable in the bind name can have any value, so only the text before the first and after the last counts. */
-function mayBind({ BindType, BindName }: AclBindingRule, { kind, name }: PlanStep): boolean {
-  if (`acl-${BindType}` !== kind) return false;
-  const [pattern, wanted] = [BindName.toLowerCase(), name.toLowerCase()];
-  const variableAt = pattern.indexOf("${");
-  if (variableAt < 0) return pattern === wanted;
-  return (
-    wanted.startsWith(pattern.slice(0, variableAt)) &&
-    wanted.endsWith(pattern.slice(pattern.lastIndexOf("}") + 1))
+  // A role that is kept keeps its policies too.
+  const steps = protect(planned, (step) => (step.kind === roleKind ? useOf(step) : undefined));
+  const ofRoles = roleUsers(steps, state, links);
+  return protect(steps, (step) =>
+    step.kind === policyKind ? useOf(step, ofRoles.get(keyOf(step))) : undefined,
   );
 }
 
-function roleUsers(steps: readonly PlanStep[], { objects }: ClusterState): Protection {
+/** Returns `undefined` if ACLs hide the list, or the servers cannot get it from another datacenter. */
+async function unlessRefused<T>(reading: Promise<T>): Promise<T | undefined> {
+  try {
+    return await reading;
+  } catch (error) {
+    if (error instanceof HiddenContentError || error instanceof StatusError) return undefined;
+    throw error;
+  }
+}
+
+async function readAclUsers(
+  steps: readonly PlanStep[],
+  { client, namespace, topology }: PruneContext,
+): Promise<AclUsers> {
+  const links = new Map<string, Use>();
+  const add = (use: Use, ...lists: readonly (readonly AclLink[] | null | undefined)[]): void => {
+    for (const { ID } of lists.flatMap((list) => list ?? [])) {
+      if (links.get(ID.toLowerCase())?.holder === undefined) links.set(ID.toLowerCase(), use);
+    }
+  };
+  const addTokens = (tokens: readonly AclToken[], place: string): void => {
+    for (const { AccessorID, Policies, Roles } of tokens) {
+      const holder = `the token ${AccessorID}${place}`;
+      add({ reason: `${holder} uses it`, holder }, Policies, Roles);
+    }
+  };
+  const doubts: string[] = [];
+
+  addTokens(await readTokens(client), "");
+  const rules = [plannedRules(await readBindingRules(client), steps, namespace)];
+  // An auth method of the default namespace can log in to others.
+  const inherit = (query: Elsewhere): Promise<readonly AclBindingRule[] | undefined> =>
+    namespace === ""
+      ? Promise.resolve([])
+      : unlessRefused(readBindingRules(client, { ...query, ns: defaultNamespace }));
+  const inherited = await inherit({});
+  if (inherited === undefined) {
+    doubts.push("the token cannot read the binding rules of the default namespace");
+  }
+  rules.push(inherited ?? []);
+
+  for (const dc of topology.datacenters.filter((name) => name !== topology.datacenter)) {
+    const tokens = await unlessRefused(readTokens(client, { dc }));
+    const lists = tokens && [await unlessRefused(readBindingRules(client, { dc })), await inherit({ dc })];
+    if (lists?.includes(undefined) !== false) doubts.push(`local tokens in ${dc} may use it`);
+    addTokens(tokens ?? [], ` in ${dc}`);
+    rules.push(...(lists ?? []).filter((list) => list !== undefined));
+  }
+
+  // The defaults of all namespaces are in the default one.
+  const namespaces = namespace === "" ? await readNamespaceRows(client) : [];
+  if (namespaces === undefined) doubts.push("the token cannot read all namespaces");
+  const sharing = (namespaces ?? []).filter(
+    ({ ACLs }) => ACLs?.PolicyDefaults?.length || ACLs?.RoleDefaults?.length,
+  );
+  const members = sharing.length > 0 ? await unlessRefused(readTokens(client, { ns: anyNamespace })) : [];
+  const samples = new Map(members?.map((token) => [namespaceOf(token), token.AccessorID]));
+  for (const { Name, ACLs } of sharing) {
+    const sample = samples.get(foldNamespace(Name));
+    const use = { reason: `the namespace ${Name} uses it`, holder: sample && `the token ${sample}` };
+    add(use, ACLs?.PolicyDefaults, ACLs?.RoleDefaults);
+  }
+  return { links, rules: rules.flat(), doubt: doubts[0] };
+}
+
+function plannedRules(
+  stored: readonly AclBindingRule[],
+  steps: readonly PlanStep[],
+  namespace: string,
+): readonly AclBindingRule[] {
+  const planned = steps.filter(({ kind }) => kind === ruleKind);
+  const deleted = new Set(
+    planned.flatMap(({ action, live }) => (action === "delete" ? (live?.id ?? []) : [])),
+  );
+  return [
+    ...stored.filter(({ ID }) => !deleted.has(ID)),
+    ...planned.flatMap(({ action, wanted }) =>
+      action === "create" && wanted ? parseRule(wanted.body, namespace) : [],
+    ),
+  ];
+}
+
+/** A variable in the bind name can have any value, so only the text before the first and after the last counts. */
+function bindingRuleFinder(rules: readonly AclBindingRule[]): (step: PlanStep) => string | undefined {
+  const exact = new Map<string, AclBindingRule>();
+  const byPrefix = new Map<string, Map<string, AclBindingRule>>();
+  for (const rule of rules) {
+    const pattern = `acl-${rule.BindType} ${rule.BindName.toLowerCase()}`;
+    const variableAt = pattern.indexOf("${");
+    if (variableAt < 0) {
+      exact.set(pattern, rule);
+    } else {
+      const bySuffix = byPrefix.getOrInsertComputed(
+        pattern.slice(0, variableAt),
+        () => new Map<string, AclBindingRule>(),
+      );
+      bySuffix.set(pattern.slice(pattern.lastIndexOf("}") + 1), rule);
+    }
+  }
+
+  return (step) => {
+    const key = keyOf(step);
+    let rule = exact.get(key);
+    for (let length = 0; length <= key.length && byPrefix.size > 0; length += 1) {
+      const bySuffix = byPrefix.get(key.slice(0, length));
+      for (let start = 0; bySuffix !== undefined && start <= key.length; start += 1) {
+        rule ??= bySuffix.get(key.slice(start));
+      }
+    }
+    return rule && `the binding rule ${rule.ID || `of ${rule.AuthMethod}`} may name it`;
+  };
+}
+
+/** Returns the uses of policies by the roles that remain, by `keyOf`. */
+function roleUsers(
+  steps: readonly PlanStep[],
+  { objects }: ClusterState,
+  links: AclUsers["links"],
+): ReadonlyMap<string, Use> {
   const roles = new Map(
     [...objects].filter(([, { kind }]) => kind === roleKind).map(([key, role]) => [key, policyNamesOf(role)]),
   );
@@ -112,11 +217,14 @@ function roleUsers(steps: readonly PlanStep[], { objects }: ClusterState): Prote
     else if (step.wanted !== undefined) roles.set(keyOf(step), policyNamesOf(step.wanted));
   }
 
-  const users = new Map<string, string>();
+  const users = new Map<string, Use>();
   for (const [role, names] of roles) {
-    for (const name of names) users.set(keyOf({ kind: policyKind, name }), `the ${role} uses it`);
+    const holder = links.get(objects.get(role)?.id.toLowerCase() ?? "")?.holder;
+    for (const key of names.map((name) => keyOf({ kind: policyKind, name }))) {
+      if (users.get(key)?.holder === undefined) users.set(key, { reason: `the ${role} uses it`, holder });
+    }
   }
-  return (step) => users.get(keyOf(step));
+  return users;
 }
 
 /** Servers refuse to delete the other entries that one depends on. */
@@ -132,13 +240,13 @@ async function readGatewayUsers(steps: readonly PlanStep[], { client }: PruneCon
     ...planned.flatMap(({ wanted }) => wanted?.fields ?? []),
   ];
 
-  const users = new Map<string, string>();
+  const users = new Map<string, Use>();
   for (const gateway of remaining) {
     for (const certificate of listAt(gateway, "Listeners").flatMap((one) =>
       listAt(one, "TLS", "Certificates"),
     )) {
       const key = keyOf({ kind: textAt(certificate, "Kind"), name: textAt(certificate, "Name") });
-      users.set(key, `the ${kind} ${textAt(gateway, "Name")} uses it`);
+      users.set(key, { reason: `the ${kind} ${textAt(gateway, "Name")} uses it` });
     }
   }
   return (step) => users.get(keyOf(step));

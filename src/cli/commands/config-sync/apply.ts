@@ -1,24 +1,21 @@
 /** Writes the plan of `config sync`. There is no rollback: a failure lists what was and was not applied. */
-import { intentionsKind, keyOf, queryKind } from "../../../client/config-sync/objects.ts";
-import { isChange, phasesOf, writeOf, type PlanStep } from "../../../client/config-sync/plan.ts";
+import { keyOf } from "../../../client/config-sync/objects.ts";
+import { isChange, writeOf, type PlanStep } from "../../../client/config-sync/plan.ts";
 import { modifiedText } from "../../../client/snapshot/restore-plan.ts";
-import { applyWrites } from "../../../client/snapshot/restore-writes.ts";
+import { applyWrites, currentIndex } from "../../../client/snapshot/restore-writes.ts";
 import { ProconsulError } from "../../../lib/errors.ts";
 import { escapeInline } from "../../../lib/text/characters.ts";
 import { CommandFailure, orFail } from "../../command.ts";
 import type { CliHost } from "../../host.ts";
 import { longWork, type LongWork } from "../../output/long-work.ts";
 import { withProgress } from "../../output/progress.ts";
-import { readPlan, stepName, type Plan, type SyncRun } from "./plan.ts";
+import { isLateDeletion } from "./order.ts";
+import { readPlan, stepName, type SyncRun } from "./plan.ts";
 
-/** The results so far by `keyOf`: `undefined` for an applied step, else the reason for its refusal. */
+/** The results so far by `keyOf`: `undefined` for an applied step, else why it is not applied. */
 type Outcomes = Map<string, string | undefined>;
 
-function hasRefusal(outcomes: Outcomes): boolean {
-  return [...outcomes.values()].some((refusal) => refusal !== undefined);
-}
-
-function renderOutcomes(changes: readonly PlanStep[], outcomes: Outcomes): string {
+function renderOutcomes(changes: readonly PlanStep[], outcomes: Outcomes, advice: string): string {
   const isApplied = (step: PlanStep): boolean =>
     outcomes.has(keyOf(step)) && outcomes.get(keyOf(step)) === undefined;
   const section = (title: string, steps: readonly PlanStep[]): readonly string[] => [
@@ -29,7 +26,6 @@ function renderOutcomes(changes: readonly PlanStep[], outcomes: Outcomes): strin
     }),
   ];
   const applied = changes.filter(isApplied);
-  const advice = hasRefusal(outcomes) ? "Fix the causes below, and run" : "Run";
   return [
     `applied ${applied.length} of ${changes.length} changes. ${advice} the command again to apply the rest`,
     ...section("Applied:", applied),
@@ -45,46 +41,63 @@ interface Writing extends LongWork {
   readonly outcomes: Outcomes;
 }
 
-async function write(steps: readonly PlanStep[], { run, outcomes, progress, stop }: Writing): Promise<void> {
-  progress.begin("Writing", "items", steps.length);
-  const writes = steps.map((step) => writeOf(step, run.owner));
-  for await (const results of applyWrites(run.client, writes)) {
-    for (const { step, refusal } of results) {
-      outcomes.set(keyOf({ kind: step.kind, name: step.key }), refusal);
+/** Plans again, because a token may have been linked while the rest was written. Returns reasons by `keyOf`. */
+async function outdatedDeletions(
+  order: readonly PlanStep[],
+  { run, progress }: Writing,
+): Promise<ReadonlyMap<string, string>> {
+  progress.begin("Reading objects", "items");
+  const fresh = new Map((await readPlan(run, progress)).steps.map((step) => [keyOf(step), step]));
+  const outdated = order
+    .filter(isLateDeletion)
+    .map(keyOf)
+    .filter((key) => fresh.get(key)?.action !== "delete");
+  return new Map(outdated.map((key) => [key, fresh.get(key)?.reason ?? modifiedText]));
+}
+
+/** Stops at the first refusal, since only this order was rehearsed. Returns false then. */
+async function writeAll(order: readonly PlanStep[], writing: Writing): Promise<boolean> {
+  const { run, outcomes, progress, stop } = writing;
+  const firstLate = order.findIndex(isLateDeletion);
+  /** The indexes after interim writes. */
+  const indexes = new Map<string, number>();
+  let outdated: ReadonlyMap<string, string> = new Map();
+  progress.begin("Writing", "items", order.length);
+
+  for (const [place, step] of order.entries()) {
+    if (place === firstLate) {
+      outdated = await outdatedDeletions(order, writing);
+      for (const [key, reason] of outdated) outcomes.set(key, reason);
+      progress.begin("Writing", "items", order.length - place);
     }
-    progress.add(results.length);
     if (stop.aborted) throw new CommandFailure("interrupted");
+    const key = keyOf(step);
+    if (outdated.has(key)) return false;
+
+    const write = writeOf(step, run.owner);
+    const modifyIndex = indexes.get(key) ?? write.modifyIndex;
+    const [outcome] = (await Array.fromAsync(applyWrites(run.client, [{ ...write, modifyIndex }]))).flat();
+    outcomes.set(
+      key,
+      outcome?.refusal ?? (step.isInterim === true ? "it has an interim version" : undefined),
+    );
+    if (outcome?.refusal !== undefined) return false;
+    if (step.isInterim === true) indexes.set(key, await currentIndex(run.client, write));
+    progress.add(1);
   }
+  if (stop.aborted) throw new CommandFailure("interrupted");
+  return true;
 }
 
-/** Plans again before the last deletions, because a token may have been linked while the rest was written. */
-async function writeLast(steps: readonly PlanStep[], writing: Writing): Promise<void> {
-  writing.progress.begin("Reading objects", "items");
-  const fresh = new Map(
-    (await readPlan(writing.run, writing.progress)).steps.map((step) => [keyOf(step), step]),
-  );
-  const deletions = steps.filter((step) => {
-    const now = fresh.get(keyOf(step));
-    if (now?.action === "delete") return true;
-    writing.outcomes.set(keyOf(step), now?.reason ?? modifiedText);
-    return false;
-  });
-  if (writing.stop.aborted) throw new CommandFailure("interrupted");
-  await write(deletions, writing);
-}
-
-/** Rejects with `CommandFailure`, also if the cluster then differs from the files. */
-export async function applyPlan(host: CliHost, { steps }: Plan, run: SyncRun): Promise<void> {
-  const { isSecondary } = run.topology;
-  const changes = steps.filter((step) => isChange(step) && (!isSecondary || step.kind === queryKind));
-  const { first, last } = phasesOf(changes);
+/** Rejects with `CommandFailure`. */
+export async function applyPlan(host: CliHost, order: readonly PlanStep[], run: SyncRun): Promise<void> {
+  const changes = order.filter(({ isInterim }) => isInterim !== true);
   const outcomes: Outcomes = new Map();
-  const report = (): string => renderOutcomes(changes, outcomes);
+  const report = (advice = "Run"): string => renderOutcomes(changes, outcomes, advice);
 
-  const work = async (long: LongWork): Promise<void> => {
+  const work = async (long: LongWork): Promise<boolean> => {
     try {
-      await write(first, { ...long, run, outcomes });
-      if (last.length > 0 && !hasRefusal(outcomes)) await writeLast(last, { ...long, run, outcomes });
+      return await writeAll(order, { ...long, run, outcomes });
     } catch (error) {
       if (!(error instanceof ProconsulError)) throw error;
       throw new CommandFailure(
@@ -92,17 +105,13 @@ export async function applyPlan(host: CliHost, { steps }: Plan, run: SyncRun): P
       );
     }
   };
-  await longWork(host, work, report);
-
-  if (hasRefusal(outcomes)) {
-    const waits = last.some((step) => step.kind === intentionsKind && !outcomes.has(keyOf(step)));
-    const advice = "\nIntentions are deleted last. If one prevents a change, first run with -kind=intentions";
-    throw new CommandFailure(`Error! Incomplete: ${report()}${waits ? advice : ""}`);
+  if (!(await longWork(host, work, () => report()))) {
+    throw new CommandFailure(`Error! Incomplete: ${report("Fix the causes below, and run")}`);
   }
-  await verify(host, run);
 }
 
-async function verify(host: CliHost, run: SyncRun): Promise<void> {
+/** Returns the steps of a new plan. Rejects with `CommandFailure` if the cluster still differs from the files. */
+export async function verify(host: CliHost, run: SyncRun): Promise<readonly PlanStep[]> {
   const { steps } = await orFail(
     withProgress(host, "Verifying", (progress) => {
       progress.begin("Verifying", "items");
@@ -111,10 +120,10 @@ async function verify(host: CliHost, run: SyncRun): Promise<void> {
     (reason) => `Error! The changes were written, but cannot be verified: ${reason}`,
   );
   const remaining = steps.filter(isChange);
-  if (remaining.length === 0) return;
+  if (remaining.length === 0) return steps;
 
   const title = run.topology.isSecondary
-    ? "Error! A secondary datacenter writes only queries. Sync the primary one, and wait for it to replicate these:"
+    ? "Error! A secondary datacenter writes only queries and binding rules. Sync the primary one, and wait for it to replicate these:"
     : "Error! The changes were written, but these still differ. Someone else wrote them, or the servers drop a field:";
   throw new CommandFailure([title, ...remaining.map(stepName)].join("\n  "));
 }

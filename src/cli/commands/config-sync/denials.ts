@@ -11,7 +11,7 @@ import {
   sourcesOf,
   type SyncObject,
 } from "../../../client/config-sync/objects.ts";
-import type { PlanStep } from "../../../client/config-sync/plan.ts";
+import { isChange, type PlanStep } from "../../../client/config-sync/plan.ts";
 import { leavesOf } from "../../../client/snapshot/fields.ts";
 import { at, listAt, textAt } from "../../../lib/text/json-path.ts";
 import { storedRules } from "./access.ts";
@@ -35,10 +35,17 @@ function policyDenials(policy: SyncObject | undefined): readonly string[] {
   return [...new Set([...denyingRules(rules), ...nested])];
 }
 
-function removedFromPolicy(live: SyncObject, wanted: SyncObject | undefined): readonly string[] {
-  const [before = [], after = []] = [live, wanted].map((one) => listAt(one?.fields, "Datacenters"));
-  const isNarrowed =
-    after.length > 0 && (before.length === 0 || before.some((name) => !after.includes(name)));
+const datacentersOf = (policy: SyncObject | undefined): readonly unknown[] =>
+  listAt(policy?.fields, "Datacenters");
+
+/** An empty list stands for all datacenters. */
+function isNarrower(after: readonly unknown[], before: readonly unknown[]): boolean {
+  return after.length > 0 && (before.length === 0 || before.some((name) => !after.includes(name)));
+}
+
+function removedFromPolicy(live: SyncObject, wanted: SyncObject): readonly string[] {
+  const after = datacentersOf(wanted);
+  const isNarrowed = isNarrower(after, datacentersOf(live));
   const kept = new Set(policyDenials(wanted));
   return policyDenials(live).flatMap((rule) => {
     if (!kept.has(rule)) return [rule];
@@ -46,20 +53,74 @@ function removedFromPolicy(live: SyncObject, wanted: SyncObject | undefined): re
   });
 }
 
-function removedFromRole(
-  live: SyncObject,
-  wanted: SyncObject | undefined,
-  state: ClusterState,
-): readonly string[] {
-  const kept = new Set(wanted && policyNamesOf(wanted).map((name) => name.toLowerCase()));
-  return policyNamesOf(live)
-    .filter((name) => !kept.has(name.toLowerCase()))
-    .flatMap((name) =>
-      policyDenials(state.objects.get(keyOf({ kind: policyKind, name }))).map(
-        (rule) => `${rule} of the policy ${name}`,
-      ),
+/** Looks up the denials of roles, before and after a plan. */
+export class RoleDenials {
+  readonly #before: ClusterState["objects"];
+  /** The objects that the plan writes or deletes, by `keyOf`. */
+  readonly #changed: ReadonlyMap<string, SyncObject | undefined>;
+  readonly #ofPolicy = new Map<SyncObject | undefined, readonly string[]>();
+  /** By `keyOf` of the role: its denials after the plan, each with the datacenters of the policies that have it. */
+  readonly #kept = new Map<string, ReadonlyMap<string, readonly (readonly unknown[])[]>>();
+  #users: ReadonlyMap<string, readonly (readonly [string, SyncObject])[]> | undefined;
+
+  constructor({ objects }: ClusterState, steps: readonly PlanStep[]) {
+    this.#before = objects;
+    this.#changed = new Map(steps.filter(isChange).map((step) => [keyOf(step), step.wanted]));
+  }
+
+  /** Returns the denials of the policies that a role drops, except those that its other policies have. */
+  ofRole(live: SyncObject, wanted: SyncObject | undefined): readonly string[] {
+    const linked = new Set(wanted && policyKeysOf(wanted));
+    return policyKeysOf(live)
+      .flatMap((key) => (linked.has(key) ? [] : (this.#before.get(key) ?? [])))
+      .flatMap((policy) =>
+        this.#denialsOf(policy)
+          .filter((rule) => !this.#keeps(live, policy, rule))
+          .map((rule) => `${rule} of the policy ${policy.name}`),
+      );
+  }
+
+  /** Omits the denials that all roles of the policy keep, as after a renaming. No token holds a pruned policy. */
+  ofDeletedPolicy(policy: SyncObject): readonly string[] {
+    this.#users ??= Map.groupBy(
+      this.#before
+        .values()
+        .flatMap((role) =>
+          (role.kind === roleKind ? policyKeysOf(role) : []).map((key) => [key, role] as const),
+        ),
+      ([key]) => key,
     );
+    const roles = this.#users.get(keyOf(policy)) ?? [];
+    return this.#denialsOf(policy).filter(
+      (rule) => roles.length === 0 || roles.some(([, role]) => !this.#keeps(role, policy, rule)),
+    );
+  }
+
+  #after(key: string): SyncObject | undefined {
+    return this.#changed.has(key) ? this.#changed.get(key) : this.#before.get(key);
+  }
+
+  #denialsOf(policy: SyncObject | undefined): readonly string[] {
+    return this.#ofPolicy.getOrInsertComputed(policy, policyDenials);
+  }
+
+  #keeps(role: SyncObject, source: SyncObject, rule: string): boolean {
+    const kept = this.#kept.getOrInsertComputed(keyOf(role), (key) => {
+      const scopes = new Map<string, (readonly unknown[])[]>();
+      const after = this.#after(key);
+      for (const policy of (after ? policyKeysOf(after) : []).map((one) => this.#after(one))) {
+        for (const denial of this.#denialsOf(policy)) {
+          scopes.getOrInsertComputed(denial, () => []).push(datacentersOf(policy));
+        }
+      }
+      return scopes;
+    });
+    return kept.get(rule)?.some((scope) => !isNarrower(scope, datacentersOf(source))) === true;
+  }
 }
+
+const policyKeysOf = (role: SyncObject): readonly string[] =>
+  policyNamesOf(role).map((name) => keyOf({ kind: policyKind, name }));
 
 const denies = (one: unknown): boolean => textAt(one, "Action") === "deny";
 const allows = (one: unknown): boolean => textAt(one, "Action") === "allow";
@@ -113,10 +174,10 @@ function removedFromIntentions(live: SyncObject, wanted: SyncObject | undefined)
 
 export function removedDenials(
   { action, kind, live, wanted, paths }: PlanStep,
-  state: ClusterState,
+  roles: RoleDenials,
 ): readonly string[] {
   if (live === undefined || (action !== "delete" && paths.length === 0)) return [];
-  if (kind === policyKind) return removedFromPolicy(live, wanted);
-  if (kind === roleKind) return removedFromRole(live, wanted, state);
+  if (kind === policyKind) return wanted ? removedFromPolicy(live, wanted) : roles.ofDeletedPolicy(live);
+  if (kind === roleKind) return roles.ofRole(live, wanted);
   return kind === intentionsKind ? removedFromIntentions(live, wanted) : [];
 }

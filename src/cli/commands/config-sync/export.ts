@@ -1,6 +1,6 @@
 /** Writes a cluster's objects as the files of `config sync`. */
 import { readCluster, type LiveObject } from "../../../client/config-sync/cluster.ts";
-import { policyKind } from "../../../client/config-sync/objects.ts";
+import { methodOf, policyKind, ruleKind } from "../../../client/config-sync/objects.ts";
 import { ownershipProblem } from "../../../client/config-sync/plan.ts";
 import { replay } from "../../../client/http/http-client.ts";
 import { forEachConcurrent } from "../../../lib/async/for-each-concurrent.ts";
@@ -11,7 +11,7 @@ import { stringifyExact } from "../../../lib/text/stringify-exact.ts";
 import { CommandFailure, defineCommand, orFail, takeArgument } from "../../command.ts";
 import type { CliHost } from "../../host.ts";
 import { withProgress } from "../../output/progress.ts";
-import { metaSuffix, pathOf } from "./layout.ts";
+import { metaSuffix, noRulesText, pathOf } from "./layout.ts";
 import { findSecret } from "./secrets.ts";
 import { selectKinds } from "./source.ts";
 import { availableKinds, openTarget, readFailure, targetFlags } from "./target.ts";
@@ -19,13 +19,13 @@ import { availableKinds, openTarget, readFailure, targetFlags } from "./target.t
 export const configExportCommand = defineCommand({
   usage: "config export [options] DIR",
   writes: "files",
-  about: `Writes policies, roles, config entries and prepared queries to DIR, as files for "config sync".
+  about: `Writes policies, roles, binding rules, config entries and prepared queries to DIR, as files for
+"config sync".
 
     $ {program} config export cluster/
 
 DIR must be empty or absent. Objects that have an owner or hold a secret are skipped and named.
-Tokens, built-in policies, auth methods, binding rules, namespaces and inline certificates are never
-exported.`,
+Tokens, built-in policies, auth methods, namespaces and inline certificates are never exported.`,
   flags: targetFlags,
   run: async (context) => {
     const { host } = context;
@@ -45,18 +45,22 @@ exported.`,
 
     const files = new Map<string, string>();
     const taken = new Set<string>();
+    const rules: LiveObject[] = [];
     for (const object of [...objects.values()].filter(({ kind }) => kinds.includes(kind))) {
       const reason = skipReason(object);
       if (reason === undefined) {
-        addFiles(files, object, takePath(object, taken));
+        if (object.kind === ruleKind) rules.push(object);
+        else addFiles(files, object, takePath(object, taken));
       } else if (object.kind !== policyKind || object.exemption === undefined) {
         // The ID of an unnamed query grants access to it.
         context.err(escapeInline(`Skipped ${[object.kind, object.name].join(" ").trim()}: ${reason}`));
       }
     }
 
+    addRuleFiles(files, rules);
+
     await orFail(writeFiles(host, folder, files), (reason) => `Error! The export is incomplete: ${reason}`);
-    const count = taken.size;
+    const count = taken.size + rules.length;
     context.out(`Exported ${count} ${count === 1 ? "object" : "objects"} to ${escapeInline(folder)}`);
     return 0;
   },
@@ -73,6 +77,7 @@ async function requireEmpty({ files }: CliHost, folder: string): Promise<void> {
 function skipReason(object: LiveObject): string | undefined {
   const problem = ownershipProblem(object, "");
   if (problem !== undefined) return problem;
+  if (object.isCopy === true) return "an identical rule exists";
   const path = findSecret(object);
   return path === undefined ? undefined : `${path} looks secret`;
 }
@@ -87,12 +92,20 @@ function takePath(object: LiveObject, taken: Set<string>): string {
   return path;
 }
 
+const json = (value: unknown): string => `${stringifyExact(value, 2)}\n`;
+
+function addRuleFiles(files: Map<string, string>, rules: readonly LiveObject[]): void {
+  for (const list of Map.groupBy(rules, methodOf).values()) {
+    const [first] = list.sort((a, b) => (a.name < b.name ? -1 : 1));
+    if (first !== undefined) files.set(pathOf(first), json(list.map(({ fields }) => fields)));
+  }
+}
+
 function addFiles(files: Map<string, string>, object: LiveObject, path: string): void {
-  const json = (value: unknown): string => `${stringifyExact(value, 2)}\n`;
   const { body } = object;
   if (object.kind !== policyKind) return void files.set(path, json(body));
 
-  files.set(path, textAt(body, "Rules"));
+  files.set(path, textAt(object.fields, "Rules") === "" ? noRulesText : textAt(body, "Rules"));
   const [Description, Datacenters] = [textAt(body, "Description"), listAt(body, "Datacenters")];
   const meta = { ...(Description !== "" && { Description }), ...(Datacenters.length > 0 && { Datacenters }) };
   if (Object.keys(meta).length > 0) files.set(path.replace(/\.hcl$/u, metaSuffix), json(meta));

@@ -14,19 +14,22 @@ import {
   parsePolicyMeta,
   parseQuery,
   parseRole,
+  parseRule,
   policyObject,
   queryObject,
   roleObject,
+  ruleObject,
   type PolicyMeta,
   type SyncObject,
 } from "../../../client/config-sync/objects.ts";
 import type { JsonRecord } from "../../../client/json/shape.ts";
+import { parseUserJson, toUserObject } from "../../../client/json/user-json.ts";
 import { parseEntry } from "../../../client/mesh/entry-parser.ts";
-import { DecodeError, ProconsulError } from "../../../lib/errors.ts";
+import { DecodeError, ProconsulError, unlessThrown } from "../../../lib/errors.ts";
 import { decodeTextFile } from "../../../lib/text/text-file.ts";
 import { memberText } from "../../file-flags.ts";
 import { lineOfProblem, type TextCheck } from "./error-line.ts";
-import { metaSuffix, nameInPath } from "./layout.ts";
+import { metaSuffix, nameInPath, noRulesText } from "./layout.ts";
 
 export class BadFileError extends ProconsulError {
   readonly code = "bad-file";
@@ -79,9 +82,15 @@ function convertText<T>(path: string, text: string, convert: Convert<T>): T {
   }
 }
 
+/** Sixteen times the request that an agent takes by default. Parsing needs up to fifty times as much memory. */
+export const fileBytesMax = 8 * 2 ** 20;
+
 /** Accepts a byte-order mark, UTF-16 and CRLF, so that a checkout on Windows has the same plan. */
 function textOf(path: string, { files }: FileContext): string {
   const bytes = files.get(path) ?? new Uint8Array();
+  if (bytes.length > fileBytesMax) {
+    throw new BadFileError(path, 1, `the file exceeds ${fileBytesMax / 2 ** 20} MiB`);
+  }
   return convertText(path, "", () => decodeTextFile(bytes)).replaceAll("\r\n", "\n");
 }
 
@@ -171,10 +180,65 @@ function loadPolicyMeta(path: string, context: FileContext): PolicyMeta {
 export function loadPolicy(path: string, context: FileContext): ObjectFile {
   const meta = loadPolicyMeta(path.replace(/\.hcl$/u, metaSuffix), context);
   const Name = nameInPath(path);
-  return objectFile(path, textOf(path, context), (Rules) => ({
-    ...policyObject({ ...meta, Name, Rules }),
-    problem: () => policyNameProblem(Name) ?? void parseRules(Rules, context.namespace),
+  return objectFile(path, textOf(path, context), (text) => ({
+    ...policyObject({ ...meta, Name, Rules: text.trim() === noRulesText.trim() ? "" : text }),
+    problem: () =>
+      policyNameProblem(Name) ??
+      (text.trim() === ""
+        ? `the file is empty. For a policy without rules, write "${noRulesText.trim()}"`
+        : void parseRules(text, context.namespace)),
   }));
+}
+
+function parseRuleList(text: string, AuthMethod: string, namespace: string): readonly SyncObject[] {
+  const list = parseUserJson(text);
+  if (!Array.isArray(list)) throw new DecodeError("expected a list of binding rules");
+  return list.map((item) => {
+    const rule = parseRule(toUserObject(item), namespace);
+    if (![AuthMethod.toLowerCase(), ""].includes(rule.AuthMethod.toLowerCase())) {
+      throw new DecodeError(`AuthMethod is "${rule.AuthMethod}", but the file is that of "${AuthMethod}"`);
+    }
+    return ruleObject({ ...rule, AuthMethod });
+  });
+}
+
+export function loadRules(path: string, context: FileContext): readonly ObjectFile[] {
+  const method = nameInPath(path);
+  if (!path.endsWith(".json") || !/^[\w-]+$/u.test(method)) {
+    throw new BadFileError(path, 1, "the rules of an auth method are a list in METHOD.json");
+  }
+
+  const text = textOf(path, context);
+  const convert = (part: string): readonly SyncObject[] => parseRuleList(part, method, context.namespace);
+  return convertText(path, text, convert).map((object, place) => ({
+    path,
+    object,
+    verify: (check) =>
+      verifyText(path, text, (part, isPartial) => {
+        const rule = isPartial ? convert(part)[place] : object;
+        return rule && check(rule);
+      }),
+  }));
+}
+
+/** Returns the objects that a file of an unknown folder would define in one of the known folders. */
+export function objectsInStray(path: string, bytes: Uint8Array, namespace: string): readonly SyncObject[] {
+  const text = unlessThrown(ProconsulError, () => decodeTextFile(bytes)) ?? "";
+  const record = (): JsonRecord => parseEntry(text, () => undefined);
+  // A policy's name may have a slash.
+  const names = new Set([nameInPath(path), nameInPath(path.replace(/^.*\//u, ""))]);
+  const readings: readonly (() => SyncObject | readonly SyncObject[])[] = [
+    () => entryOfFile(record(), namespace),
+    ...[...names].flatMap((Name) => [
+      () => roleObject(parseRole({ Name, ...record() }, namespace)),
+      () => parseRuleList(text, Name, namespace),
+      () =>
+        path.endsWith(".hcl") && parseRules(text, namespace)
+          ? policyObject({ ...noPolicyMeta, Name, Rules: text })
+          : [],
+    ]),
+  ];
+  return readings.flatMap((read) => unlessThrown(ProconsulError, read) ?? []);
 }
 
 /** Returns accessor IDs and auth methods in lower case. An error never quotes a line, which may be a secret. */

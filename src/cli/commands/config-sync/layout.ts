@@ -1,5 +1,12 @@
 /** The paths of objects in a directory. */
-import { policyKind, queryKind, roleKind, type SyncObject } from "../../../client/config-sync/objects.ts";
+import {
+  policyKind,
+  queryKind,
+  roleKind,
+  ruleKind,
+  type SyncObject,
+} from "../../../client/config-sync/objects.ts";
+import { textAt } from "../../../lib/text/json-path.ts";
 
 export const adminsFile = "admins.txt";
 export const entryFolder = "config";
@@ -8,8 +15,20 @@ export const metaSuffix = ".meta.json";
 export const folders: ReadonlyMap<string, string> = new Map([
   [policyKind, "policies"],
   [roleKind, "roles"],
+  [ruleKind, "binding-rules"],
   [queryKind, "queries"],
 ]);
+
+/** Returns the top folder of a kind. */
+export function folderOf(kind: string): string {
+  return folders.get(kind) ?? entryFolder;
+}
+
+/** The whole file of a policy without rules. An empty file is more likely an accident. */
+export const noRulesText = "# No rules\n";
+
+/** Names the query template without a name. */
+export const catchAllName = "catch-all";
 
 /** Fits any policy's name. Windows limits a path to 260 characters, which leaves about 90 for the checkout. */
 const stemLengthMax = 132;
@@ -23,17 +42,18 @@ function percentEncoded(text: string): string {
 }
 
 /**
- * Returns the path that an export gives an object. It is valid on Windows too, and never hidden. Only a policy, whose
- * name is short, takes its name from the path.
+ * Returns the path that an export gives an object. It is valid on Windows too, and never hidden. Only a policy and an
+ * auth method, whose names are short, take them from the path.
  */
-export function pathOf({ kind, name }: Pick<SyncObject, "kind" | "name">): string {
+export function pathOf({ kind, name: own, body }: SyncObject): string {
+  const name = kind === ruleKind ? textAt(body, "AuthMethod") : own || catchAllName;
   const escaped = name.replaceAll(/^\.|[^\w.-]/gu, percentEncoded);
   const stem = windowsDevice.test(escaped) ? percentEncoded(escaped.charAt(0)) + escaped.slice(1) : escaped;
   const folder = folders.get(kind) ?? `${entryFolder}/${kind}`;
   return `${folder}/${stem.slice(0, stemLengthMax)}${kind === policyKind ? ".hcl" : ".json"}`;
 }
 
-/** Returns the name in the path of a policy, role or query. */
+/** Returns the name in the path of a policy, role, auth method or query. */
 export function nameInPath(path: string): string {
   return path
     .replace(/^[^/]*\//u, "")

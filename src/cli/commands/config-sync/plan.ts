@@ -1,22 +1,39 @@
 /** Makes, validates and renders the plan of `config sync`. */
 import { policyHash } from "../../../acl/hashes.ts";
+import { checkBindingRule } from "../../../acl/login/bind.ts";
+import { bindingSchemaOf } from "../../../acl/login/binding-schema.ts";
+import type { BindingSchema } from "../../../acl/login/identity.ts";
+import { checkSelectorSize } from "../../../acl/login/selector-size.ts";
 import {
+  readAuthMethod,
   readCluster,
   type AclPolicy,
   type ClusterState,
   type Topology,
 } from "../../../client/config-sync/cluster.ts";
-import { keyOf, policyKind, policyNamesOf, roleKind } from "../../../client/config-sync/objects.ts";
+import {
+  keyOf,
+  methodOf,
+  parseRule,
+  policyKind,
+  policyNamesOf,
+  queryKind,
+  roleKind,
+  ruleKind,
+  type SyncObject,
+} from "../../../client/config-sync/objects.ts";
 import { isChange, ownershipProblem, planSteps, type PlanStep } from "../../../client/config-sync/plan.ts";
 import { protectReferenced } from "../../../client/config-sync/prune.ts";
 import type { HttpClient } from "../../../client/http/http-client.ts";
 import { changedPaths } from "../../../client/snapshot/fields.ts";
 import { escapeInline } from "../../../lib/text/characters.ts";
 import { textAt } from "../../../lib/text/json-path.ts";
+import { excessProblem, unusableProblem } from "../../../mesh/config/validate.ts";
 import type { Progress } from "../../output/progress.ts";
 import { linesOf } from "../sites/diff-text.ts";
-import { removedDenials } from "./denials.ts";
-import { BadFileError } from "./files.ts";
+import { removedDenials, RoleDenials } from "./denials.ts";
+import { BadFileError, type ObjectFile } from "./files.ts";
+import { catchAllName, folderOf } from "./layout.ts";
 import { checkEach, type Source } from "./source.ts";
 
 export interface SyncRun {
@@ -53,30 +70,94 @@ export async function readPlan(run: SyncRun, progress: Progress): Promise<Plan> 
   const wanted = [...source.files.values()]
     .map(({ object }) => object)
     .filter(({ kind }) => kinds.includes(kind));
-  const steps = planSteps(state, { ...run, wanted, isExcluded: source.isExcluded });
+  // Queries have no owner, and rules often come from elsewhere, so they are extra only beside their folder.
+  const steps = planSteps(state, {
+    ...run,
+    wanted,
+    methods: source.methods,
+    isExcluded: source.isExcluded,
+  }).filter(
+    ({ action, kind }) =>
+      action !== "extra" || ![queryKind, ruleKind].includes(kind) || source.knownNames.has(folderOf(kind)),
+  );
   return { state, steps: await protectReferenced(steps, { ...run, state }) };
 }
 
-/** Checks the files against the cluster. Throws `CommandFailure`. */
-export function validatePlan({ state, steps }: Plan, { source, owner }: SyncRun): void {
+/** Throws `BadFileError` unless the run may write the object that the cluster has. */
+function checkOwner({ kind, name, live }: PlanStep, file: ObjectFile, { source, owner }: SyncRun): void {
+  if (live === undefined) return;
+  const lasting = ownershipProblem(live, live.owner);
+  const conflict = source.isTaken(file) ? lasting : ownershipProblem(live, owner);
+  if (conflict === undefined) return;
+  const remedy =
+    lasting === undefined ? `. To take it over, add -take=/${file.path.replaceAll(/[*?[\\]/gu, "\\$&")}` : "";
+  throw new BadFileError(
+    file.path,
+    1,
+    `cannot write the cluster's ${kind} ${name || catchAllName}: ${conflict}${remedy}`,
+  );
+}
+
+/** Validates an object as a server does, apart from its relations to others. */
+function ownProblem(object: SyncObject, stored: SyncObject | undefined): string | undefined {
+  const { entry } = object;
+  return (
+    (entry && excessProblem(entry, stored?.entry)) ??
+    object.problem?.(stored) ??
+    (entry && unusableProblem(entry))
+  );
+}
+
+/** By the folded name of each auth method that exists. The schema of an unknown type is `undefined`. */
+type Schemas = ReadonlyMap<string, BindingSchema | undefined>;
+
+async function readSchemas(steps: readonly PlanStep[], client: HttpClient): Promise<Schemas> {
+  const written = steps.flatMap((step) =>
+    step.kind === ruleKind && isChange(step) ? (step.wanted ?? []) : [],
+  );
+  const schemas = new Map<string, BindingSchema | undefined>();
+  for (const name of new Set(written.map(methodOf))) {
+    const method = await readAuthMethod(client, name);
+    if (method !== undefined) schemas.set(name, bindingSchemaOf(method));
+  }
+  return schemas;
+}
+
+function ruleProblem(
+  object: SyncObject,
+  isNew: boolean,
+  { schemas, namespace }: { readonly schemas: Schemas; readonly namespace: string },
+): string | undefined {
+  const rule = parseRule(object.body, namespace);
+  if (!schemas.has(methodOf(object))) {
+    return `the cluster has no auth method "${rule.AuthMethod}". Create it first`;
+  }
+  if (isNew) checkSelectorSize(rule, undefined);
+  const schema = schemas.get(methodOf(object));
+  if (schema !== undefined) checkBindingRule(rule, schema);
+  return rule.BindType === "node" && namespace !== ""
+    ? "node identities exist only in the default namespace"
+    : undefined;
+}
+
+/** Checks the files against the cluster. Rejects with `CommandFailure`, or another `ProconsulError`. */
+export async function validatePlan({ state, steps }: Plan, run: SyncRun): Promise<void> {
+  const { source, namespace } = run;
+  const schemas = await readSchemas(steps, run.client);
   const isKnown = (name: string): boolean =>
     [state.objects, source.files].some((objects) => objects.has(keyOf({ kind: policyKind, name })));
   checkEach(steps, (step) => {
-    const file = source.files.get(keyOf(step));
+    const file = step.wanted && source.files.get(keyOf(step));
     if (file === undefined) return;
-    const conflict = step.live && ownershipProblem(step.live, owner);
-    if (conflict !== undefined) {
-      throw new BadFileError(
-        file.path,
-        1,
-        `cannot write the cluster's ${step.kind} ${step.name}: ${conflict}`,
-      );
-    }
+    checkOwner(step, file, run);
 
     // Stored rules stay valid, even if a server would refuse them as new ones.
     const keepsRules = step.kind === policyKind && step.live !== undefined && !step.paths.includes("Rules");
     if (!isChange(step) || keepsRules) return;
-    file.verify((object) => object.problem?.());
+    file.verify((object) => ownProblem(object, step.live));
+    if (step.kind === ruleKind) {
+      file.verify((rule) => ruleProblem(rule, step.live === undefined, { schemas, namespace }));
+    }
     if (step.kind !== roleKind) return;
     file.verify((role) => {
       const missing = policyNamesOf(role).find((name) => !isKnown(name));
@@ -93,11 +174,12 @@ function noteOf({ action, paths, reason, live }: PlanStep): string {
   if (action === "extra") return "no file and no owner";
   const more = paths.length > pathsShownMax ? [`${paths.length - pathsShownMax} more`] : [];
   const legacy = live?.hasLegacyIds === true && action !== "delete" ? ["drops legacy IDs and Meta"] : [];
-  return reason ?? [...paths.slice(0, pathsShownMax), ...more, ...legacy].join(", ");
+  const taken = action === "adopt" && live?.owner ? [`from ${live.owner}`] : [];
+  return reason ?? [...taken, ...paths.slice(0, pathsShownMax), ...more, ...legacy].join(", ");
 }
 
 export function stepName({ action, kind, name }: PlanStep): string {
-  return escapeInline(`${action.padEnd(6)}  ${kind} ${name}`);
+  return escapeInline(`${action.padEnd(6)}  ${kind} ${name || `(${catchAllName})`}`);
 }
 
 function diffOf({ kind, name, live, wanted, paths }: PlanStep): readonly string[] {
@@ -121,10 +203,11 @@ export function renderPlan(
   { diff, strict }: { readonly diff: boolean; readonly strict: boolean },
 ): readonly string[] {
   const shown = steps.filter(({ action }) => action !== "same" && (strict || action !== "extra"));
+  const roles = new RoleDenials(state, steps);
   const lines = shown.flatMap((step) => {
     const note = noteOf(step);
     const details = [
-      ...removedDenials(step, state).map((denial) => `    ! removes a denial: ${denial}`),
+      ...removedDenials(step, roles).map((denial) => `    ! removes a denial: ${denial}`),
       ...(diff && isChange(step) ? diffOf(step) : []),
     ];
     return [

@@ -1,8 +1,9 @@
-/** Finds the fields that must not reach a repository: those that a plan hides, except paths and public keys. */
+/** Finds the fields to keep out of a repository: those that a plan hides, except paths, public keys and plain text. */
 import type { SyncObject } from "../../../client/config-sync/objects.ts";
 import { leavesOf } from "../../../client/snapshot/fields.ts";
 import { redacted } from "../../../config/redact.ts";
 import type { SettingValue } from "../../../config/settings.ts";
+import { holdsSecret } from "../../../domain/secret-names.ts";
 import { fromBase64 } from "../../../lib/bytes/base64.ts";
 import { DecodeError, unlessThrown } from "../../../lib/errors.ts";
 import { at, listAt, tryParseJson } from "../../../lib/text/json-path.ts";
@@ -20,11 +21,26 @@ function isPublicKeySet(base64: string): boolean {
   return keys.length > 0 && keys.every((key) => at(key, "d") === undefined && at(key, "k") === undefined);
 }
 
+const luaScript = /^EnvoyExtensions\[\d+\]\.Arguments\.script$/iu;
+const headerMatch = /^(.*\.Headers?\[\d+\])\.\w+$/u;
+/** The name of a header or cookie with credentials, or a long run of letters and digits. */
+const credentials = /authoriz|session|\b(?:auth|sid|jwt)\b|(?<![a-z\d])(?=[a-z]*\d)[a-z\d]{16}/iu;
+
+/** Tests for a Lua script or a condition on cookies that shows no sign of a secret. */
+function isHarmlessText(path: string, leaves: ReturnType<typeof leavesOf>): boolean {
+  const header = String(leaves.get(`${headerMatch.exec(path)?.[1]}.Name`));
+  if (!luaScript.test(path) && header.toLowerCase() !== "cookie") return false;
+  const text = String(leaves.get(path));
+  return !holdsSecret(text) && !credentials.test(text);
+}
+
 /** Returns the path of the first field that looks secret. */
 export function findSecret({ kind, body }: SyncObject): string | undefined {
   const shown = leavesOf(redacted("", body as SettingValue));
-  for (const [path, value] of leavesOf(body)) {
+  const leaves = leavesOf(body);
+  for (const [path, value] of leaves) {
     if (value === "" || shown.get(path) === value || pathFields[kind]?.test(path) === true) continue;
+    if (isHarmlessText(path, leaves)) continue;
     if (path !== "JSONWebKeySet.Local.JWKS" || !isPublicKeySet(String(value))) return path;
   }
   return undefined;

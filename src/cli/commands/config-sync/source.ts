@@ -1,10 +1,10 @@
 /** Reads the directory of `config sync`. */
-import { keyOf, syncKinds, type SyncObject } from "../../../client/config-sync/objects.ts";
+import { keyOf, ruleKind, syncKinds, type SyncObject } from "../../../client/config-sync/objects.ts";
 import { ownershipProblem } from "../../../client/config-sync/plan.ts";
 import { escapeInline } from "../../../lib/text/characters.ts";
 import { CommandFailure, orFail, type CommandContext } from "../../command.ts";
 import { withProgress } from "../../output/progress.ts";
-import { parseExclusion } from "../kv/sync-exclude.ts";
+import { parseExclusion, withoutExisting } from "../kv/sync-exclude.ts";
 import { readFolder } from "../kv/sync-folder.ts";
 import { parseKinds } from "../snapshot/state.ts";
 import {
@@ -14,10 +14,11 @@ import {
   loadPolicy,
   loadQuery,
   loadRole,
+  loadRules,
   type FileContext,
   type ObjectFile,
 } from "./files.ts";
-import { adminsFile, entryFolder, folders, metaSuffix, pathOf } from "./layout.ts";
+import { adminsFile, entryFolder, folders, metaSuffix, nameInPath, pathOf } from "./layout.ts";
 
 export interface SourceOptions {
   readonly folder: string;
@@ -25,20 +26,33 @@ export interface SourceOptions {
   readonly namespace: string;
   readonly kind: readonly string[];
   readonly exclude: readonly string[];
+  readonly take: readonly string[];
   readonly hidden: boolean;
   readonly prune: boolean;
   readonly "allow-empty": boolean;
 }
 
 export interface Source {
+  readonly folder: string;
   readonly kinds: readonly string[];
   /** Of the selected kinds, by `keyOf`. */
   readonly files: ReadonlyMap<string, ObjectFile>;
+  /** The folded names of the auth methods that have a file. */
+  readonly methods: ReadonlySet<string>;
+  /** The folders of the layout that exist. */
+  readonly knownNames: ReadonlySet<string>;
+  /** The other entries of the directory, except hidden ones. */
+  readonly unknownNames: ReadonlySet<string>;
   /** Absent without `admins.txt`. */
   readonly admins: ReadonlySet<string> | undefined;
   /** Patterns of `-exclude` that have matched neither a file nor an object so far. */
   readonly unusedPatterns: ReadonlySet<string>;
+  /** Patterns of `-take` that match no file. */
+  readonly unusedTakes: readonly string[];
+  excludesPath(this: void, path: string): boolean;
   isExcluded(this: void, object: SyncObject): boolean;
+  /** Reports whether a file may take its object from another owner. */
+  isTaken(this: void, file: ObjectFile): boolean;
 }
 
 const errorsShownMax = 20;
@@ -48,6 +62,10 @@ export function selectKinds(given: readonly string[], namespace: string): readon
   const all = syncKinds(namespace);
   const named = parseKinds(given, all);
   return given.length === 0 ? all : all.filter((kind) => named.includes(kind));
+}
+
+export function limitLines(lines: readonly string[]): readonly string[] {
+  return lines.length > errorsShownMax ? [...lines.slice(0, errorsShownMax), "and more"] : lines;
 }
 
 /** Runs `check` for all items, and then throws one `CommandFailure` with their `BadFileError`s. */
@@ -62,48 +80,86 @@ export function checkEach<Item>(items: Iterable<Item>, check: (item: Item) => vo
     }
   }
 
-  if (errors.length > errorsShownMax) errors[errorsShownMax] = "and more";
-  if (errors.length > 0) throw new CommandFailure(["Error! Nothing was written:", ...errors].join("\n  "));
+  if (errors.length > 0) {
+    throw new CommandFailure(["Error! Nothing was written:", ...limitLines(errors)].join("\n  "));
+  }
 }
 
-/** Returns `undefined` for a file that accompanies another. */
-function loadFile(path: string, context: FileContext): ObjectFile | undefined {
+/** Returns nothing for a file that accompanies another. */
+function loadFile(path: string, context: FileContext): readonly ObjectFile[] {
   if (path.startsWith("policies/")) {
-    if (path.endsWith(".hcl")) return loadPolicy(path, context);
-    if (path.endsWith(metaSuffix) && context.files.has(`${path.slice(0, -metaSuffix.length)}.hcl`)) {
-      return undefined;
-    }
-    throw new BadFileError(path, 1, `a policy is NAME.hcl, with an optional NAME${metaSuffix} beside it`);
+    if (path.endsWith(".hcl")) return [loadPolicy(path, context)];
+    if (path.endsWith(metaSuffix) && context.files.has(`${path.slice(0, -metaSuffix.length)}.hcl`)) return [];
+    const layout = `a policy is NAME.hcl, which also takes rules in JSON, with an optional NAME${metaSuffix} beside it`;
+    throw new BadFileError(path, 1, layout);
   }
 
+  if (isRuleFile(path)) return loadRules(path, context);
   if (!/\.(?:hcl|json)$/u.test(path)) throw new BadFileError(path, 1, "the name must end with .hcl or .json");
-  if (path.startsWith("roles/")) return loadRole(path, context);
-  return path.startsWith("queries/") ? loadQuery(path, context) : loadEntry(path, context);
+  if (path.startsWith("roles/")) return [loadRole(path, context)];
+  return [path.startsWith("queries/") ? loadQuery(path, context) : loadEntry(path, context)];
 }
 
-function readFiles(
+const isRuleFile = (path: string): boolean => path.startsWith("binding-rules/");
+
+interface Directory extends Pick<Source, "knownNames" | "unknownNames"> {
+  readonly contents: ReadonlyMap<string, Uint8Array>;
+}
+
+async function readFiles(
   { host, err }: Pick<CommandContext, "host" | "err">,
   { folder, hidden }: SourceOptions,
   isExcluded: (path: string) => boolean,
-): Promise<ReadonlyMap<string, Uint8Array>> {
+): Promise<Directory> {
   const known = [...folders.values(), entryFolder, adminsFile];
+  const [knownNames, unknownNames] = [new Set<string>(), new Set<string>()];
   const skips = (path: string): boolean => {
     const [top = ""] = path.split("/");
+    // A pattern also counts as used if it matches a file that is skipped anyway.
+    const isNamed = isExcluded(path) || (path === top && isExcluded(`${path}/`));
     if (path.endsWith(".md")) return true;
-    if (known.includes(top)) return false;
-    if (!top.startsWith(".") && !isExcluded(path) && !isExcluded(`${path}/`)) {
-      err(`Warning: skipping ${escapeInline(path)}, which is none of ${known.join(", ")}`);
+    if (known.includes(top)) {
+      knownNames.add(top);
+      return false;
     }
+
+    if (top.startsWith(".") || isNamed) return true;
+    unknownNames.add(top);
+    err(`Warning: skipping ${escapeInline(path)}, which is none of ${known.join(", ")}`);
     return true;
   };
 
-  return orFail(
+  const contents = await orFail(
     withProgress(host, "Reading files", (progress) => {
       progress.begin("Reading files", "items");
       return readFolder(host.files, folder, { includesHidden: hidden, skips, onFile: () => progress.add(1) });
     }),
     (reason) => `Error! ${reason}`,
   );
+  return { contents, knownNames, unknownNames };
+}
+
+function addFile(files: Map<string, ObjectFile>, file: ObjectFile, owner: string): void {
+  const other = files.get(keyOf(file.object));
+  if (other !== undefined) {
+    throw new BadFileError(file.path, 1, `${other.path} defines the same ${file.object.kind}`);
+  }
+  file.verify((object) => ownershipProblem(object, owner)?.replace(/^/u, "cannot be synced: "));
+  files.set(keyOf(file.object), file);
+}
+
+function takingOf(
+  patterns: readonly string[],
+  files: Source["files"],
+): Pick<Source, "isTaken" | "unusedTakes"> {
+  const tests = patterns.map((pattern) => {
+    const { matches } = parseExclusion(pattern, "", "-take");
+    return ({ path, object }: ObjectFile): boolean => matches(path) || matches(pathOf(object));
+  });
+  return {
+    isTaken: (file) => tests.some((test) => test(file)),
+    unusedTakes: patterns.filter((_, at) => !files.values().some((file) => tests[at]?.(file))),
+  };
 }
 
 /** Rejects with `CommandFailure`. */
@@ -114,36 +170,32 @@ export async function loadSource(
   const { owner, namespace, prune } = options;
   const kinds = selectKinds(options.kind, namespace);
   const exclusions = options.exclude.map((pattern) => parseExclusion(pattern, ""));
-  const unusedPatterns = new Set(options.exclude);
+  const unusedPatterns = await withoutExisting(context.host.files, options.folder, options.exclude);
   const isExcluded = (path: string): boolean => {
     const matching = exclusions.filter(({ matches }) => matches(path));
     for (const { pattern } of matching) unusedPatterns.delete(pattern);
     return matching.length > 0;
   };
 
-  const contents = await readFiles(context, options, isExcluded);
+  const { contents, ...names } = await readFiles(context, options, isExcluded);
   const warn = (message: string): void => context.err(`Warning: ${escapeInline(message)}`);
   const reading = { files: contents, namespace, warn };
 
   const files = new Map<string, ObjectFile>();
-  const excluded = new Set<string>();
+  const [excluded, methods] = [new Set<string>(), new Set<string>()];
   let admins: Source["admins"];
   const load = (path: string): void => {
     if (path === adminsFile) {
       if (!isExcluded(path)) admins = loadAdmins(path, reading);
     } else if (isExcluded(path)) {
       // Only its content tells which object -prune must leave.
-      const file = prune && /\.(?:hcl|json)$/u.test(path) ? loadFile(path, reading) : undefined;
-      if (file !== undefined) excluded.add(keyOf(file.object));
+      const found = prune && /\.(?:hcl|json)$/u.test(path) ? loadFile(path, reading) : [];
+      for (const { object } of found) excluded.add(keyOf(object));
     } else {
-      const file = loadFile(path, reading);
-      if (file === undefined || !kinds.includes(file.object.kind)) return;
-      const other = files.get(keyOf(file.object));
-      if (other !== undefined) {
-        throw new BadFileError(path, 1, `${other.path} defines the same ${file.object.kind}`);
+      for (const file of loadFile(path, reading)) {
+        if (kinds.includes(file.object.kind)) addFile(files, file, owner);
       }
-      file.verify((object) => ownershipProblem(object, owner)?.replace(/^/u, "cannot be synced: "));
-      files.set(keyOf(file.object), file);
+      if (isRuleFile(path) && kinds.includes(ruleKind)) methods.add(nameInPath(path).toLowerCase());
     }
   };
   await withProgress(context.host, "Parsing files", async (progress) => {
@@ -161,10 +213,15 @@ export async function loadSource(
     );
   }
   return {
+    ...names,
+    ...takingOf(options.take, files),
+    folder: options.folder,
     kinds,
     files,
+    methods,
     admins,
     unusedPatterns,
+    excludesPath: isExcluded,
     isExcluded: (object) => excluded.has(keyOf(object)) || isExcluded(pathOf(object)),
   };
 }

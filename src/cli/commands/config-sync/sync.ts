@@ -1,21 +1,32 @@
-/** Makes policies, roles, config entries and prepared queries equal to a directory. */
-import { isAclKind } from "../../../client/config-sync/objects.ts";
-import { isChange } from "../../../client/config-sync/plan.ts";
+/** Makes policies, roles, binding rules, config entries and prepared queries equal to a directory. */
+import { readTokens } from "../../../client/config-sync/cluster.ts";
+import {
+  isAclKind,
+  isPolicyOrRole,
+  methodOf,
+  policyKind,
+  ruleKind,
+} from "../../../client/config-sync/objects.ts";
+import { isChange, type PlanStep } from "../../../client/config-sync/plan.ts";
 import { boolFlag } from "../../../lib/go/flag-table.ts";
 import { escapeInline } from "../../../lib/text/characters.ts";
 import { CommandFailure, defineCommand, orFail, type CommandContext } from "../../command.ts";
 import { withProgress } from "../../output/progress.ts";
 import { syncFlags } from "../kv/sync-plan.ts";
-import { findLockout, findUnlistedAdmins } from "./access.ts";
-import { applyPlan } from "./apply.ts";
+import { findUnlistedAdmins } from "./access.ts";
+import { applyPlan, verify } from "./apply.ts";
 import { adminsFile } from "./layout.ts";
-import { readPlan, renderPlan, validatePlan, type Plan, type SyncRun } from "./plan.ts";
-import { loadSource } from "./source.ts";
+import { readPlan, renderPlan, stepName, validatePlan, type Plan, type SyncRun } from "./plan.ts";
+import { blockedLines, rehearsePlan, type Rehearsed } from "./rehearse.ts";
+import { limitLines, loadSource } from "./source.ts";
+import { checkDeletions } from "./strays.ts";
 import { availableKinds, openTarget, readFailure, targetFlags } from "./target.ts";
 
 const flags = {
   ...targetFlags,
-  prune: boolFlag("Delete the objects of OWNER that have no file, unless something may still use them."),
+  prune: boolFlag(
+    "Delete the objects of OWNER that have no file, unless something may still use them. Fails if a token holds one.",
+  ),
   "allow-empty": boolFlag("Allow a directory that has no files."),
   "dry-run": syncFlags["dry-run"],
   diff: boolFlag("Show the changed fields and rules, except values that look secret."),
@@ -24,8 +35,12 @@ const flags = {
     ...syncFlags.exclude,
     help: "Skip these files, and keep their objects. Takes a pattern as in .gitignore. May be repeated.",
   },
+  take: {
+    ...syncFlags.exclude,
+    help: "Take the objects of these files from other owners. Takes the patterns of -exclude. May be repeated.",
+  },
   check: boolFlag(
-    `Like -dry-run, and exit with 2 if the plan has changes, or a token outside ${adminsFile} has acl:write.`,
+    `Like -dry-run, and exit with 2 if the plan has changes, a token holds what -prune would delete, or one outside ${adminsFile} has acl:write.`,
   ),
   strict: boolFlag(
     "List the objects that have neither a file nor an owner. With -check, they count as changes.",
@@ -37,19 +52,20 @@ const driftExit = 2;
 export const configSyncCommand = defineCommand({
   usage: "config sync [options] DIR OWNER",
   writes: "cluster",
-  about: `Makes policies, roles, config entries and prepared queries equal to the files under DIR.
+  about: `Makes policies, roles, binding rules, config entries and prepared queries equal to the files under DIR.
 
     $ {program} config sync -dry-run -diff cluster/ platform
     $ {program} config sync -prune cluster/ platform
     $ {program} config sync -prune -check cluster/ platform
 
-DIR has policies/NAME.hcl with an optional NAME.meta.json, API bodies in roles/ and queries/, and
-files for "config write" in config/. An optional admins.txt lists the accessor IDs and auth methods
-that may have acl:write. "config export" creates such a directory.
+DIR has policies/NAME.hcl with an optional NAME.meta.json, API bodies in roles/ and queries/, a list
+of them in binding-rules/METHOD.json, and files for "config write" in config/. An optional admins.txt
+lists the accessor IDs and auth methods that may have acl:write. "config export" creates such a directory.
 
-Each object is marked as managed by OWNER. A file adopts an unmarked object, and never changes that
-of another owner. One run covers one namespace, and is not atomic: after a failure, run it again.
-A secondary datacenter writes only queries, and compares the rest.`,
+Each object is marked as managed by OWNER. A file adopts an unmarked object, and that of another owner
+only with -take. One run covers one namespace. It is not atomic, but never grants what neither the cluster
+nor the files grant: after a failure, run it again. A secondary datacenter writes only queries and binding
+rules, and compares the rest.`,
   exitCodes: { 0: "success", 1: "error", [driftExit]: "with -check, the cluster differs from the files" },
   flags,
   run: async (context) => {
@@ -62,24 +78,82 @@ A secondary datacenter writes only queries, and compares the rest.`,
       }),
       readFailure,
     );
-    validatePlan(plan, run);
+    await orFail(validatePlan(plan, run), readFailure);
 
     for (const line of renderPlan(plan, given)) context.out(line);
-    for (const pattern of run.source.unusedPatterns) {
-      context.err(`Warning: -exclude=${escapeInline(pattern)} matches no file and no object`);
+    await orFail(checkDeletions(host.files, plan.steps, run), (reason) => `Error! ${reason}`);
+    await orFail(printWarnings(context, plan, run), readFailure);
+    const hasUnlistedAdmins = await orFail(checkAdmins(context, plan, run), readFailure);
+    const rehearsed = await orFail(rehearsePlan(plan, run, context.err), readFailure);
+    for (const name of new Set(rehearsed.order.filter(({ isInterim }) => isInterim).map(stepName))) {
+      context.out(
+        `First limited to what both the cluster and the files grant: ${name.replace(/^\w+ +/u, "")}`,
+      );
     }
-    const hasUnlistedAdmins = await orFail(checkAccess(context, plan, run), readFailure);
 
     const hasChanges = plan.steps.some(isChange);
-    const hasExtras = given.strict && plan.steps.some(({ action }) => action === "extra");
-    if (given.check) return hasChanges || hasExtras || hasUnlistedAdmins ? driftExit : 0;
-    if (given["dry-run"] || !hasChanges) return 0;
+    const writes = hasChanges && !given.check && !given["dry-run"];
+    if (writes) await applyPlan(host, rehearsed.order, run);
+    const steps = writes && rehearsed.blocked.size === 0 ? await verify(host, run) : plan.steps;
 
-    await applyPlan(host, plan, run);
-    context.out("Success! Applied the plan");
+    const held = steps.filter(({ holder }) => holder !== undefined);
+    if (held.length > 0) {
+      context.err(renderHeld(held, rehearsed, { ...run, writes, program: host.programName }));
+      return given.check ? driftExit : 1;
+    }
+    const hasExtras = given.strict && steps.some(({ action }) => action === "extra");
+    if (given.check) return hasChanges || hasExtras || hasUnlistedAdmins ? driftExit : 0;
+    if (writes) context.out("Success! Applied the plan");
     return 0;
   },
 });
+
+function renderHeld(
+  held: readonly PlanStep[],
+  rehearsed: Rehearsed,
+  run: SyncRun & { readonly writes: boolean; readonly program: string },
+): string {
+  const lines = held.map(({ kind, name, holder }) => escapeInline(`${kind} ${name}: ${holder} holds it`));
+  const commands = new Set(
+    held.map(
+      ({ kind }) => `"${run.program} acl ${kind === policyKind ? "policy" : "role"} delete -name=NAME"`,
+    ),
+  );
+  const waiting = blockedLines(rehearsed, run);
+  return [
+    `Error! ${run.writes ? "Applied the safe changes, but these" : "These"} have no file, and still grant access:`,
+    ...limitLines(lines).map((line) => `  ${line}`),
+    ...(waiting.length > 0 ? ["These changes wait for them:", ...waiting] : []),
+    `Remove them from their tokens, or delete the tokens, and sync again. To revoke one from all tokens, run ${[...commands].join(" or ")}`,
+  ].join("\n");
+}
+
+async function printWarnings(
+  { err }: Pick<CommandContext, "err">,
+  { steps }: Plan,
+  { source, client }: SyncRun,
+): Promise<void> {
+  for (const pattern of source.unusedPatterns) {
+    err(`Warning: -exclude=${escapeInline(pattern)} matches no file and no object`);
+  }
+  for (const pattern of source.unusedTakes) err(`Warning: -take=${escapeInline(pattern)} matches no file`);
+
+  const narrowed = new Set(
+    steps.flatMap(({ action, kind, live }) =>
+      action === "delete" && kind === ruleKind && live ? methodOf(live) : [],
+    ),
+  );
+  const logins = Map.groupBy(narrowed.size > 0 ? await readTokens(client) : [], ({ AuthMethod }) =>
+    AuthMethod.toLowerCase(),
+  );
+  for (const method of narrowed) {
+    const count = logins.get(method)?.length;
+    if (count === undefined) continue;
+    err(
+      `Warning: earlier logins with ${escapeInline(method)} keep their access until their tokens expire or are deleted. Tokens: ${count}`,
+    );
+  }
+}
 
 async function prepare(context: CommandContext<typeof flags>): Promise<SyncRun> {
   const { args } = context;
@@ -96,7 +170,7 @@ async function prepare(context: CommandContext<typeof flags>): Promise<SyncRun> 
   const source = await loadSource(context, { ...context.flags, folder, owner, namespace });
   const hasAclFiles =
     [...source.files.values()].some(({ object }) => isAclKind(object.kind)) ||
-    (source.admins !== undefined && source.kinds.some(isAclKind));
+    (source.admins !== undefined && source.kinds.some(isPolicyOrRole));
   if (hasAclFiles && !topology.hasAcls) {
     throw new CommandFailure(
       "Error! The cluster has ACLs disabled. To sync the rest, add -kind=config,prepared-query",
@@ -107,26 +181,18 @@ async function prepare(context: CommandContext<typeof flags>): Promise<SyncRun> 
   return { client, namespace, topology, source, kinds, owner, prune: context.flags.prune };
 }
 
-/** Prints the tokens that `admins.txt` lacks, and reports if there are any. Rejects if the caller is locked out. */
-async function checkAccess(
+/** Prints the tokens that `admins.txt` lacks, and reports if there are any. */
+async function checkAdmins(
   { out }: Pick<CommandContext, "out">,
   { state, steps }: Plan,
   run: SyncRun,
 ): Promise<boolean> {
   const { admins } = run.source;
-  const context = { ...run, state };
-  const unlisted =
-    admins !== undefined && run.kinds.some(isAclKind) ? await findUnlistedAdmins(steps, admins, context) : [];
+  if (admins === undefined || !run.kinds.some(isPolicyOrRole)) return false;
+  const unlisted = await findUnlistedAdmins(steps, admins, { ...run, state });
   for (const { AccessorID, AuthMethod } of unlisted) {
     const origin = AuthMethod === "" ? "" : ` of the auth method ${AuthMethod}`;
     out(escapeInline(`Not in ${adminsFile}: the token ${AccessorID}${origin} has acl:write`));
-  }
-
-  const lockout = run.topology.isSecondary ? undefined : await findLockout(steps, context);
-  if (lockout !== undefined) {
-    throw new CommandFailure(
-      `Error! Nothing was written: the change of the ${lockout.kind} ${lockout.name} would remove acl:write from this command's token. Use another token`,
-    );
   }
   return unlisted.length > 0;
 }

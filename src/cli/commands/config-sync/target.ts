@@ -12,7 +12,7 @@ export const targetFlags = {
   datacenter: serverFlags.datacenter,
   ...tenancyFlags,
   kind: listFlag(
-    "Cover only these kinds: acl, config, intentions, acl-policy, acl-role, prepared-query, or a kind of config entry. Takes a list with commas.",
+    "Cover only these kinds: acl, config, intentions, acl-policy, acl-role, acl-binding-rule, prepared-query, or a kind of config entry. Takes a list with commas.",
   ),
 };
 

@@ -1,0 +1,64 @@
+/** Rehearses the steps of config entries. */
+import type { RelatedEntries } from "../../../client/config-sync/background.ts";
+import type { ClusterState } from "../../../client/config-sync/cluster.ts";
+import { intentionsKind, unitedIntentions, type SyncObject } from "../../../client/config-sync/objects.ts";
+import type { PlanStep } from "../../../client/config-sync/plan.ts";
+import type { EntryChange } from "../../../mesh/chain/relations.ts";
+import { EntryRehearsal } from "../../../mesh/config/rehearsal.ts";
+import { IntentionTransition } from "../../../mesh/intentions/transition.ts";
+import type { Obstacle, Rehearsal } from "./order.ts";
+
+export interface MeshFacts extends RelatedEntries {
+  readonly state: ClusterState;
+  readonly namespace: string;
+  readonly isConsul: boolean;
+}
+
+function changeOf({ wanted, live }: PlanStep): EntryChange | undefined {
+  const { entry } = wanted ?? live ?? {};
+  return entry && { entry, isGone: wanted === undefined };
+}
+
+export class MeshRehearsal implements Rehearsal {
+  /** Cleared once a predicted refusal may be due to hidden entries. */
+  predictsRefusals = true;
+  readonly #namespace: string;
+  readonly #entries: EntryRehearsal;
+  readonly #intentions: IntentionTransition;
+
+  constructor(changes: readonly PlanStep[], { entries, state, namespace, isConsul }: MeshFacts) {
+    // The plan's own reading counts, since the writes check against that one.
+    const stored = [...entries, ...state.objects.values().flatMap(({ entry }) => (entry ? [entry] : []))];
+    this.#namespace = namespace;
+    this.#entries = new EntryRehearsal(stored, { isConsul });
+    this.#intentions = new IntentionTransition(
+      stored,
+      changes.flatMap((step) => changeOf(step) ?? []),
+    );
+  }
+
+  obstacle(step: PlanStep): Obstacle | undefined {
+    const change = changeOf(step);
+    if (change === undefined) return undefined;
+    const refusal = this.predictsRefusals ? this.#entries.refusal(change) : undefined;
+    if (refusal !== undefined) {
+      return { type: "refusal", cause: refusal.problem, dependencies: refusal.dependencies };
+    }
+
+    const opening = this.#intentions.opening(change);
+    if (opening === undefined) return undefined;
+    const cause = `it would let ${opening.source} reach ${opening.destination}`;
+    return { type: "access", cause, dependencies: [opening.dependency] };
+  }
+
+  apply(step: PlanStep): Iterable<unknown> {
+    const change = changeOf(step);
+    return change === undefined ? [] : [this.#entries.apply(change), this.#intentions.apply(change)];
+  }
+
+  *interims({ kind, name, live, wanted }: PlanStep): Iterable<SyncObject> {
+    if (kind !== intentionsKind || name === "*" || live === undefined || wanted === undefined) return;
+    const united = unitedIntentions(live, wanted, this.#namespace);
+    if (united.problem?.() === undefined) yield united;
+  }
+}
