@@ -40,7 +40,8 @@ export async function selectActivity(
   if (!kinds.every((kind) => mayReadWholeKind(authorizer, kind))) aclFilter.recordHidden();
 
   let hiddenCount = 0;
-  const work = forEachSliced(activityOf(caller.scope, { kinds, sinceMs, visible }), (stored) => {
+  const events = activityOf(caller.scope, { kinds, sinceMs, visible, labelsTokens: true });
+  const work = forEachSliced(events, (stored) => {
     // Before the search, which would reveal a hidden author word by word.
     const event = withVisibleAuthor(authorizer, stored);
     if (event.Time < sinceMs || (untilMs !== 0 && event.Time >= untilMs) || !matches(search, event)) return;

@@ -32,6 +32,8 @@ export interface ActivityRange {
   /** Selects every stored change from this index on, also beyond the limits, as a subscriber needs them. */
   readonly fromIndex?: number;
   readonly visible?: ActivityVisibility | undefined;
+  /** Gives unnamed tokens their present labels. Those may change, which the rows of a stream must not. */
+  readonly labelsTokens?: boolean;
 }
 
 /** Tests that skip a change before its event is built. */
@@ -69,7 +71,10 @@ export function activityOf(recording: Scope, range: ActivityRange): SlicedItems<
       scanLog(log.read(scope).clone(), {
         ...range,
         timeOf: ({ Stamp }) => Stamp.Time,
-        select: (entry) => aclEvent(entry, scope.namespace, author),
+        select: (entry) => {
+          const event = aclEvent(entry, author);
+          return range.labelsTokens === true ? withTokenLabel(event, scope.namespace, author) : event;
+        },
       }),
     ),
   ]);
@@ -250,18 +255,13 @@ function entryEvent({ Stamp, ...entry }: ActivityEntry, author: AuthorReader): A
   return event;
 }
 
-function aclEvent(entry: AclChange, namespace: string, author: AuthorReader): Activity {
+function aclEvent(entry: AclChange, author: AuthorReader): Draft {
   const { Index, Stamp, Kind, ID, Operation, Kept } = entry;
   const event = newEvent("acl", Index, Stamp);
   event.Operation = Operation;
   event.ACLKind = Kind;
   event.ID = ID;
   event.Name = entry.Name;
-  if (Kind === "token" && entry.Name === "") {
-    // The reader has `acl:read` only here, and another namespace may have reused the accessor ID.
-    const { label, privateTo = namespace } = author(ID, Index);
-    if (privateTo === namespace) event.Name = label;
-  }
   event.Cause = Operation === "delete" ? Stamp.Cause : "";
   event.Fields = entry.Fields;
   event.Before = [...(Kept ?? []), ...(entry.Removed ?? [])];
@@ -269,5 +269,13 @@ function aclEvent(entry: AclChange, namespace: string, author: AuthorReader): Ac
   event.IsCut = entry.IsCut;
   setAuthor(event, author(Stamp.AccessorID, Index));
   event.subject = `${Kind}/${ID}`;
+  return event;
+}
+
+function withTokenLabel(event: Draft, namespace: string, author: AuthorReader): Activity {
+  if (event.ACLKind !== "token" || event.Name !== "") return event;
+  // The reader has `acl:read` only here, and another namespace may have reused the accessor ID.
+  const { label, privateTo = namespace } = author(event.ID, event.Index);
+  if (privateTo === namespace) event.Name = label;
   return event;
 }

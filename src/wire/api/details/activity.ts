@@ -17,6 +17,7 @@ export const activityDetails = `| \`Kind\` | \`Name\` | \`Operation\` | Needs |
 * An automatic \`delete\` has a \`Cause\`, which \`Output\` explains: \`critical\` for too long, \`unowned\` by the node's agent,
   a lease that \`expired\`, its \`unused\` node, a node that \`left\` or was \`reaped\`, or a server \`demoted\` to a client.
 * An ACL event has the grants \`Before\` and \`After\` it, up to 32 KiB. They include a policy's rules if those changed.
+  An unnamed token has its description as \`Name\`; in a stream, only at its deletion.
   The logout or expiry of a login's token is not listed. A secondary datacenter lists its own writes, and the deletions
   of tokens with the \`Cause\` \`replicated\`.
 * Events hold no values or secrets. The \`Index\` of a key's event is the \`?version\` of its new value.
