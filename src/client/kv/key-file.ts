@@ -67,8 +67,8 @@ function renderEntry(pair: KvPair): string {
 export interface KeyFileOptions {
   /** Returns the name under which a key of the file is written. */
   readonly placeKey: (key: string) => string;
-  /** Accepts a plain value in `text`, and unknown members without a value. Only for a caller that shows a preview. */
-  readonly isLenient?: boolean;
+  /** Accepts a plain value in `text`, as the UI's YAML has it. */
+  readonly acceptsText?: boolean;
 }
 
 /** A value is not base64. `cause` has the position. */
@@ -110,11 +110,12 @@ const members: ReadonlySet<string> = new Set([
 function toEntry(
   record: JsonRecord,
   number: number,
-  { placeKey, isLenient = false }: KeyFileOptions,
+  { placeKey, acceptsText = false }: KeyFileOptions,
 ): KvEntry {
+  const hasText = acceptsText && "text" in record;
   // A misspelled "value" would write an empty one over what is stored.
   const unknown = Object.keys(record).find((name) => !members.has(name));
-  if (!isLenient && unknown !== undefined && !("value" in record)) {
+  if (!hasText && unknown !== undefined && !("value" in record)) {
     throw new DecodeError(`no "value", but ${quoteGo(unknown)}`);
   }
 
@@ -123,10 +124,9 @@ function toEntry(
   const ownKey = textField(record, "key");
   const namespace = textField(record, "namespace");
   const item = parseWithheldItem(record["item"], ownKey);
-  const value =
-    isLenient && "text" in record
-      ? encodeText(record["text"])
-      : decodeValue(textField(record, "value"), number, ownKey);
+  const value = hasText
+    ? encodeText(record["text"])
+    : decodeValue(textField(record, "value"), number, ownKey);
 
   const key = placeKey(ownKey);
   if (key === "") throw new DecodeError("Missing key name");

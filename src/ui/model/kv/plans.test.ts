@@ -31,7 +31,7 @@ const pair = (Key: string, more: Partial<KvPair> = {}): KvPair => ({
 });
 
 const readKeyFile = async (file: Uint8Array): Promise<readonly KvEntry[]> =>
-  toKeyEntries(await parseJsonOrYaml(file), { placeKey: (key) => key, isLenient: true });
+  toKeyEntries(await parseJsonOrYaml(file), { placeKey: (key) => key, acceptsText: true });
 
 test("a counter keeps its mark in a file, also over a key with its value", async () => {
   const entries = [pair("hits", { IsCounter: true }), pair("number")];
@@ -205,4 +205,10 @@ describe("files", () => {
   ])("%s is rejected: %s", async (text, message) => {
     expect(await rejection(readKeyFile(bytes(text)))).toThrow(message);
   });
+});
+
+test("an import does not take an unknown field for an empty value", async () => {
+  const read = (entry: object): Promise<unknown> => readKeyFile(Buffer.from(JSON.stringify([entry])));
+  expect(await rejection(read({ key: "a", vaule: "eA==" }))).toThrow('no "value", but "vaule"');
+  expect(await read({ Key: "a", Value: null, LockIndex: 0 })).toMatchObject([{ key: "a" }]);
 });

@@ -40,7 +40,7 @@ export async function readImportPlan(
     keys.push(key);
     return key && prefix + key.slice(replaced.length);
   };
-  const given = toKeyEntries(parsed, { placeKey, isLenient: true });
+  const given = toKeyEntries(parsed, { placeKey, acceptsText: true });
   const folders = foldersTo(keys.at(-1) ?? "").filter((folder) =>
     keys.every((key) => key.startsWith(folder)),
   );
