@@ -14,3 +14,7 @@ export const listingRule = { ...defaultHistoryRule, MaxVersions: 0, ListsChanges
 /** Earlier changes per key under a rule with `ListsChanges`. */
 export const listedChangesMax = 10;
 export const defaultHistoryTotalBytes = 16 * 1024 * 1024;
+/** Memory of a change and its entry, without key and value. */
+export const changeOverheadBytes = 320;
+/** Budget of the changes of queue items and counters, as a share of that of the others. */
+export const transientShare = 1 / 4;

@@ -20,6 +20,15 @@ async function write(key: string, ...values: readonly string[]): Promise<void> {
   for (const value of values) await root.json(`PUT kv/${key}`, value);
 }
 
+async function fill(prefix: string, count: number, valueBytes: number): Promise<void> {
+  const Value = btoa("x".repeat(valueBytes));
+  const lines = Array.from({ length: count }, (_, at) =>
+    JSON.stringify({ Verb: "set", Key: prefix + at, Value }),
+  );
+  const request = { method: "PUT", body: lines.join("\n"), headers: { "X-Consul-Token": managementToken } };
+  expect((await fetch(`${agent.httpUrl}/v1/kv-batch`, request)).status).toBe(200);
+}
+
 /** Opens the deletion's dialog of the page's key or folder. */
 async function askToDelete(page: Page, path: string): Promise<Locator> {
   await followLink(page, urlOf(path));
@@ -135,5 +144,70 @@ describeInBrowser("a key history without values", () => {
     await dialog.getByText("This version is no longer retained.").waitFor();
     expect(await button(dialog, "Restore").isDisabled()).toBe(true);
     expect(await page.content()).not.toContain('"first"');
+  });
+
+  test("a folder's deletion is one change, which the CLI and one button bring back", async () => {
+    await root.json("PUT kv-history/rule", { Prefix: "bulk/" });
+    await fill("bulk/", 200, 10);
+    const { page, problems } = await open("kv");
+    const dialog = await askToDelete(page, "kv/bulk/");
+    await dialog.getByText("200 keys").waitFor();
+    expect(await dialog.locator(".page-alert").count()).toBe(0);
+    await write("bulk/7", "changed");
+    await write("bulk/uncounted", "new");
+    await button(dialog, "Delete").click();
+    await dialog.getByText("bulk/7: Someone else changed it").waitFor();
+    await button(dialog, "Close").click();
+    expect(await root.json<string[]>("GET kv/bulk/?keys")).toEqual(["bulk/7", "bulk/uncounted"]);
+
+    expect(
+      (await agent.client.cli("kv", "revert", `-token=${managementToken}`, "-deleted", "bulk/")).code,
+    ).toBe(0);
+    expect(await root.json<string[]>("GET kv/bulk/?keys")).toHaveLength(201);
+
+    await root.json("DELETE kv/bulk/?recurse");
+    await followLink(page, urlOf("kv/bulk/?view=deleted"));
+    await button(page, "Restore last deletion…").click();
+    await dialog.getByText("Restores 201 of the 201 keys").waitFor();
+    expect(await accessibilityViolations(page)).toEqual([]);
+    await write("bulk/7", "again");
+    await button(dialog, "Restore").click();
+    await page.locator(".notice").getByText("Restored 200 of 201 keys.").waitFor();
+    await page.getByText("has changed: bulk/7").waitFor();
+    expect(await root.json<string[]>("GET kv/bulk/?keys")).toHaveLength(201);
+    expect(problems).toEqual([]);
+  });
+
+  test("a deletion's dialog says that Consul needs several parts", async () => {
+    await fill("parts/", 130, 1);
+    const { page } = await open("kv");
+    // Responds as an agent with Consul servers does.
+    await page.route(/\/v1\/kv-batch|[?&](?:versions|deleted)\b/u, (route) =>
+      route.fulfill({ status: 501, body: "requires Proconsul servers" }),
+    );
+    const dialog = await askToDelete(page, "kv/parts/");
+    await dialog.getByText("The deletion needs 3 parts").waitFor();
+    await dialog.getByText("keeps no copy of these values.").waitFor();
+    await button(dialog, "Delete").click();
+    await page.getByText("Deleted 130 keys.").waitFor();
+    expect(await root.send("GET kv/parts/?keys")).toStartWith("404 ");
+  });
+
+  test("a deletion's dialog says that the history cannot hold the values, and the loss is counted", async () => {
+    await root.json("PUT kv-history/limits", { MaxTotalBytes: 2 ** 20, Rules: [{ Prefix: "large/" }] });
+    await fill("large/", 130, 18 * 1024);
+    const { page } = await open("kv");
+    const dialog = await askToDelete(page, "kv/large/");
+    await dialog.getByText("The history cannot hold these values").waitFor();
+    await button(dialog, "Delete").click();
+    await page.getByText("Deleted 130 keys.").waitFor();
+
+    const { length: restorable } = await root.json<unknown[]>("GET kv/large/?deleted");
+    await followLink(page, urlOf("kv/large/?view=deleted"));
+    await page.getByText(`${130 - restorable} more keys were deleted`).waitFor();
+    await button(page, "Restore last deletion…").click();
+    await dialog.getByText(`no value for ${130 - restorable} keys`).waitFor();
+    await button(dialog, "Restore").click();
+    await page.locator(".notice").getByText(`Restored ${restorable} of 130 keys.`).waitFor();
   });
 });

@@ -23,6 +23,7 @@ const exemptDeclarations: ReadonlySet<string> = new Set([
   "src/client/http/http-client.ts#HttpClient",
   // Reads that need a body.
   "src/client/acl/acl.ts#authorize",
+  "src/client/kv/batch.ts#supportsBatches",
   "src/client/kv/changes.ts#kvGetMany",
   // The operator's own login.
   ...["beginBrowserLogin", "endBrowserLogin", "logOut"].map((name) => `src/client/acl/login.ts#${name}`),

@@ -15,7 +15,7 @@ import { ClientUseError, StatusError, TransportError } from "../http/errors.ts";
 import { readJson, readRequest, readText, type HttpClient } from "../http/http-client.ts";
 import { apiRoute } from "../http/route.ts";
 import { readerOf } from "../json/derive.ts";
-import { sendTxn } from "../txn/txn.ts";
+import { sendTxn, type TxnReply } from "../txn/txn.ts";
 
 export interface KvOperation {
   /** The last two are only for transactions. */
@@ -59,7 +59,7 @@ export async function commitKv(
   };
   if (fitsTxn(operations)) return transact();
   const problem = await capacityProblem(client, operations, options);
-  if (problem === undefined) return commitBatch(client, operations, options);
+  if (problem === undefined) return (await commitBatch(client, operations, options)).map(({ What }) => What);
   // An agent without batches may have raised limits.
   if (operations.length > txnOpsCeiling || sizeOf(operations) > triedTxnBytesMax) {
     throw new TooLargeError(problem);
@@ -95,15 +95,7 @@ export async function capacityProblem(
   const problem = batchSizeProblem({ count, bytes });
   if (problem !== undefined) return `${problem}, but this one needs ${size}`;
 
-  const reply = await client.request({
-    ...apiRoute("PUT /v1/kv-batch"),
-    body: new Uint8Array(),
-    // Consul responds to an unknown path with 404, or with 405 if its UI is on.
-    accept: [200, 404, 405, 501],
-    ...readRequest(options),
-  });
-  await readText(reply.body);
-  if (reply.status === 200) return undefined;
+  if (await supportsBatches(client, options)) return undefined;
 
   const large = operations.find((operation) => !fitsTxn([operation]));
   const share = large === undefined ? "" : ` (${sizeOf([large])} for ${escapeInline(large.key)})`;
@@ -113,12 +105,28 @@ export async function capacityProblem(
   );
 }
 
+/** Tests if the agent and the servers accept batches. Writes nothing, but needs the permission to write some key. */
+export async function supportsBatches(
+  client: HttpClient,
+  options: Pick<CommitOptions, "signal"> = {},
+): Promise<boolean> {
+  const reply = await client.request({
+    ...apiRoute("PUT /v1/kv-batch"),
+    body: new Uint8Array(),
+    // Consul responds to an unknown path with 404, or with 405 if its UI is on.
+    accept: [200, 404, 405, 501],
+    ...readRequest(options),
+  });
+  await readText(reply.body);
+  return reply.status === 200;
+}
+
 /** Repeats a batch that had to give way to others. The agent refuses it, or closes the connection during the upload. */
 async function commitBatch(
   client: HttpClient,
   operations: readonly KvOperation[],
   options: CommitOptions,
-): Promise<readonly string[]> {
+): Promise<TxnReply["errors"]> {
   for (const delayMs of busyDelaysMs) {
     let sent = 0;
     const onSent = (count: number, total: number): void => {
@@ -142,23 +150,24 @@ async function commitBatch(
   return sendBatch(client, operations, options);
 }
 
-async function sendBatch(
+/** Sends a batch once. Returns the first of the operations that caused a rollback; empty on success. */
+export async function sendBatch(
   client: HttpClient,
   operations: readonly KvOperation[],
-  options: CommitOptions,
-): Promise<readonly string[]> {
+  options: Omit<CommitOptions, "wait"> = {},
+): Promise<TxnReply["errors"]> {
   const reply = await client.request({
     ...apiRoute("PUT /v1/kv-batch"),
     body: encodeBatch(operations, options),
     accept: [200, 409],
     ...readRequest(options),
   });
-  return toResponse(await readJson(reply.body)).Errors.map(({ What }) => What);
+  return toResponse(await readJson(reply.body)).Errors;
 }
 
 async function* encodeBatch(
   operations: readonly KvOperation[],
-  { onSent }: CommitOptions,
+  { onSent }: Pick<CommitOptions, "onSent">,
 ): AsyncGenerator<Uint8Array> {
   const total = sizeOf(operations);
   for (let at = 0; at < operations.length;) {

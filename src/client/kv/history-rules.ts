@@ -12,13 +12,20 @@ const toRule = objectOf({
 });
 export type KvHistoryRule = Read<typeof toRule>;
 
+const toLimits = objectOf({ MaxTotalBytes: number, Rules: listOf(toRule) });
+export type KvHistoryLimits = Read<typeof toLimits>;
+
+/** Needs `operator:read`. */
+export function kvHistoryLimits(client: HttpClient, options: ReadOptions = {}): Promise<KvHistoryLimits> {
+  return call(client, "GET /v1/kv-history/limits", { ...options, to: toLimits });
+}
+
 /** Lists the rules by prefix. Needs `operator:read`. */
 export async function kvHistoryRules(
   client: HttpClient,
   options: ReadOptions = {},
 ): Promise<readonly KvHistoryRule[]> {
-  const to = objectOf({ Rules: listOf(toRule) });
-  return (await call(client, "GET /v1/kv-history/limits", { ...options, to })).Rules;
+  return (await kvHistoryLimits(client, options)).Rules;
 }
 
 export interface KvKeepOptions {

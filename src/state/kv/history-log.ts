@@ -7,7 +7,7 @@
  * others. So do the listed changes, which earlier releases lack: nothing about the other changes may depend on them.
  * See docs/internals/state-machine.md.
  */
-import { listedChangesMax } from "../../domain/kv-history-defaults.ts";
+import { changeOverheadBytes, listedChangesMax, transientShare } from "../../domain/kv-history-defaults.ts";
 import { completeWork, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import { millisecondNs } from "../../lib/duration.ts";
@@ -15,12 +15,6 @@ import type { KeyChange, KeyHistoryRule } from "../../wire/kv/history.ts";
 import type { ChangeStamp } from "../../wire/kv/structs.ts";
 import { compactAtBytesMin, entriesPerYield, forEachEntry, HistoryLog } from "../store/history-log.ts";
 import { defaultHistoryLimits, listsChanges, type HistoryLimits } from "./history-limits.ts";
-
-/** Memory of a change and its entry, without key and value. */
-const changeOverheadBytes = 320;
-
-/** Budget of the transient changes, as a share of that of the others. */
-export const transientShare = 1 / 4;
 
 /** Counts only the replaced value: the new one is either current, or replaced by a later change. */
 export function changeBytes({ Key, Before }: Pick<KeyChange, "Key" | "Before">): number {

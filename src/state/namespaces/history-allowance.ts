@@ -7,7 +7,7 @@ import { kvHistoryLog } from "../kv/tables.ts";
 import type { Scope } from "../store/scope.ts";
 import { receipts, shrinkReceipts } from "../txn/receipts.ts";
 import { namespaces } from "./table.ts";
-import { transientShare } from "../kv/history-log.ts";
+import { transientShare } from "../../domain/kv-history-defaults.ts";
 
 /** The FSM applies these, so a change to them needs a new feature level. */
 const allowanceBytesMin = 1024 * 1024;

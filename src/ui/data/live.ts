@@ -47,7 +47,7 @@ export interface Source<T> {
   readonly key: string;
   /** Cache key for the last value; defaults to `key`. */
   readonly memory?: string;
-  /** True if a purge can withdraw the value. It is then neither cached, nor retained while the tab stops reading. */
+  /** True if the value holds values of keys. It is then neither cached, nor retained while the tab stops reading. */
   readonly isErasable?: boolean;
   /** Topics of `/v1/stream`. If empty, the value is polled every `pollIntervalMs`. */
   readonly topics: readonly string[];

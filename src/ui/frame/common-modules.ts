@@ -11,6 +11,7 @@ import "../model/count-values.ts";
 import "../model/health/health.ts";
 import "../model/metrics-provider.ts";
 import "../model/names.ts";
+import "../model/service-traits.ts";
 import "../model/web-links.ts";
 import "../parts/age.tsx";
 import "../parts/changing.tsx";

@@ -1,8 +1,11 @@
 /** Writer of many keys: delete and its undo, copy, move and import. A skipped key does not stop the others. */
+import { ClientUseError } from "../../client/http/errors.ts";
 import { problemOf } from "../../client/http/problem.ts";
-import { kvChange, kvGetMany, type KvStep } from "../../client/kv/changes.ts";
+import { sendBatch } from "../../client/kv/batch.ts";
+import { kvChange, kvGetMany, type KvOutcome, type KvStep } from "../../client/kv/changes.ts";
 import { markCounters } from "../../client/kv/counter-marks.ts";
 import type { KvPair } from "../../client/kv/kv.ts";
+import { batchOpsMax } from "../../domain/kv-limits.ts";
 import { readClockOffset } from "../data/sources/key-clock.ts";
 import { sameBytes } from "../model/bytes.ts";
 import type { PlannedStep } from "../model/kv/plans.ts";
@@ -12,11 +15,13 @@ export interface KeyBatch {
   /** The page's if absent or "". */
   readonly namespace?: string;
   readonly steps: readonly PlannedStep[];
+  /** Writes the steps at one index, which the history lists as one change. Only for deletions, and needs batches. */
+  readonly isAtomic?: boolean;
 }
 
 /** `unknown`: the step was sent, and its response was lost. `taken`: a key that had to be absent exists. */
 export type StepOutcome =
-  | { readonly kind: "done" | "gone" | "changed" | "taken" | "expired" | "unknown" }
+  | { readonly kind: "done" | "gone" | "changed" | "taken" | "expired" | "purged" | "unknown" }
   | { readonly kind: "refused"; readonly reason: string };
 
 export interface BatchProgress {
@@ -29,15 +34,17 @@ export interface BatchProgress {
 
 export const keyBatch: Writer<KeyBatch, BatchProgress> = {
   identify: ({ namespace, steps }) => ({ name: steps[0]?.[0].key ?? "", reach: "datacenter", namespace }),
-  async write(agent, { steps }, { outcomes, onProgress, signal }) {
+  async write(agent, { steps, isAtomic = false }, { outcomes, onProgress, signal }) {
     await resolveUnknown(agent, steps, outcomes);
     for (const step of steps) if (outcomes.get(step)?.kind === "refused") outcomes.delete(step);
     const remaining = steps.filter((step) => !outcomes.has(step));
     const offsetMs = remaining.some(hasExpiry) ? await readClockOffset(agent) : 0;
 
-    for (const part of splitSteps(remaining)) {
+    for (const part of splitSteps(remaining, isAtomic)) {
       if (signal?.aborted === true) return;
-      for await (const [step, outcome] of writePart(agent, part, offsetMs)) outcomes.set(step, outcome);
+      for await (const [step, outcome] of writePart(agent, part, { offsetMs, isAtomic })) {
+        outcomes.set(step, outcome);
+      }
       onProgress?.();
     }
   },
@@ -80,18 +87,22 @@ function isApplied(step: PlannedStep, stored: Stored): boolean {
   });
 }
 
-const partStepsMax = 64;
+/** Returns the number of steps in one write. */
+export function partStepsMax(isAtomic: boolean): number {
+  return isAtomic ? batchOpsMax : 64;
+}
 
 function hasExpiry([{ expiresAtMs }]: PlannedStep): boolean {
   return expiresAtMs !== undefined;
 }
 
 /** A step with an expiry time is alone in its part, so that its TTL is computed right before its request. */
-function splitSteps(steps: readonly PlannedStep[]): readonly (readonly PlannedStep[])[] {
+function splitSteps(steps: readonly PlannedStep[], isAtomic: boolean): readonly (readonly PlannedStep[])[] {
   const parts: PlannedStep[][] = [];
   for (const step of steps) {
     const last = parts.at(-1);
-    const isClosed = last === undefined || last.length === partStepsMax || last.some(hasExpiry);
+    const isClosed =
+      last === undefined || last.length === partStepsMax(isAtomic) || last.slice(-1).some(hasExpiry);
     if (isClosed || hasExpiry(step)) parts.push([step]);
     else last.push(step);
   }
@@ -101,7 +112,7 @@ function splitSteps(steps: readonly PlannedStep[]): readonly (readonly PlannedSt
 async function* writePart(
   agent: WriteAgent,
   steps: readonly PlannedStep[],
-  offsetMs: number,
+  { offsetMs, isAtomic }: { readonly offsetMs: number; readonly isAtomic: boolean },
 ): AsyncGenerator<readonly [PlannedStep, StepOutcome]> {
   const stored = await readKeys(
     agent,
@@ -116,7 +127,7 @@ async function* writePart(
   }
 
   try {
-    for await (const results of kvChange(agent, [...sent.keys()])) {
+    for await (const results of (isAtomic ? deleteAtOnce : kvChange)(agent, [...sent.keys()])) {
       for (const { step, refusal } of results) {
         const expected = sent.get(step);
         if (expected === undefined) continue;
@@ -135,6 +146,26 @@ async function* writePart(
     const [problem, expiring] = [problemOf(error), steps.find(hasExpiry)];
     if (problem?.kind !== "absent" || expiring === undefined) throw error;
     yield [expiring, { kind: "refused", reason: problem.text }];
+  }
+}
+
+/** Like `kvChange`, in one batch. After a rollback, it sends the batch again without the refused steps. */
+async function* deleteAtOnce(
+  agent: WriteAgent,
+  steps: readonly KvStep[],
+): AsyncGenerator<readonly KvOutcome[]> {
+  for (let rest = steps; rest.length > 0;) {
+    const operations = rest.map(
+      ([{ key, expects = 0 }]) => ({ verb: "delete-cas", key, index: expects }) as const,
+    );
+    const errors = await sendBatch(agent, operations);
+    if (errors.length === 0) return yield rest.map((step) => ({ step, refusal: undefined }));
+
+    const refusals = new Map(errors.map(({ OpIndex, What }) => [OpIndex, What]));
+    const refused = rest.flatMap((step, at) => (refusals.has(at) ? { step, refusal: refusals.get(at) } : []));
+    if (refused.length === 0) throw new ClientUseError([...refusals.values()].join("\n"));
+    yield refused;
+    rest = rest.filter((_, at) => !refusals.has(at));
   }
 }
 

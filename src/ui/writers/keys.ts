@@ -3,8 +3,10 @@ import { ClientUseError } from "../../client/http/errors.ts";
 import { problemOf } from "../../client/http/problem.ts";
 import { kvCommit, type KvChange } from "../../client/kv/changes.ts";
 import { markCounters } from "../../client/kv/counter-marks.ts";
-import { exactKey, kvDelete, kvGet, kvPut, type KvPair } from "../../client/kv/kv.ts";
+import { exactKey, kvDelete, kvGet, kvPut, type KvPair, type WithheldItem } from "../../client/kv/kv.ts";
 import { kvReadItems } from "../../client/kv/withheld-item.ts";
+import { defaultTxnBytesMax } from "../../domain/kv-limits.ts";
+import { parentOfSequenceKey } from "../../domain/sequence-keys.ts";
 import { readClockOffset } from "../data/sources/key-clock.ts";
 import type { Content } from "../model/kv/draft.ts";
 import {
@@ -73,17 +75,26 @@ async function findCounters(agent: WriteAgent, writes: readonly NewValue[]): Pro
   return counters;
 }
 
+/** Returns the state of a delayed item or a dead letter that has attempts. A plain write would reset their count. */
+async function findItem(agent: WriteAgent, { key, value }: NewValue): Promise<WithheldItem | undefined> {
+  // The state needs a transaction, which has no room for the largest values.
+  if (parentOfSequenceKey(key) === undefined || value.length > defaultTxnBytesMax / 2) return undefined;
+  const item = (await readFully(agent, key))?.Item;
+  return item?.attempts === undefined ? undefined : item;
+}
+
 /** Returns false if the check-and-set failed. */
 async function put(agent: WriteAgent, { key, seen }: SeenKey, content: KeyContent): Promise<boolean> {
   const expects = seen?.ModifyIndex ?? 0;
   const ttlMs = content.ttlMs === "keep" ? await readRemainingTtl(agent, seen) : content.ttlMs;
   const write = { ...content, key, ttlMs };
-  if (!key.startsWith("/")) {
+  const item = seen && (await findItem(agent, write));
+  if (item === undefined && !key.startsWith("/")) {
     return kvPut(agent, { ...write, condition: { kind: "cas", modifyIndex: BigInt(expects) } });
   }
 
-  // Only a transaction takes a leading slash. It reports a denial like a conflict.
-  const [refusal] = await kvCommit(agent, [{ ...write, kind: "put", expects }]);
+  // Only a transaction takes an item or a leading slash. It reports a denial like a conflict.
+  const [refusal] = await kvCommit(agent, [{ ...write, kind: "put", item, expects }]);
   if (refusal === undefined) return true;
   if ((await kvGet(agent, exactKey(key)))?.ModifyIndex !== seen?.ModifyIndex) return false;
   throw new ClientUseError(refusal);
@@ -116,7 +127,10 @@ export const folderSave: Writer<string, readonly KvChange[], readonly string[]> 
       agent,
       changes.filter((change) => change.kind === "put"),
     );
-    const refusals = await kvCommit(agent, changes);
+    const complete = changes.map(async (change) =>
+      change.kind === "put" ? { ...change, item: await findItem(agent, change) } : change,
+    );
+    const refusals = await kvCommit(agent, await Promise.all(complete));
     if (refusals.length === 0) await markCounters(agent, counters);
     return refusals;
   },

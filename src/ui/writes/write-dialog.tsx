@@ -21,7 +21,7 @@ export interface WriteDialogProps<Target, Input, Result> extends DialogContent {
   /** Returns the toast, given the results of the targets that still existed. Not called if none did. */
   readonly success: (results: readonly Result[]) => string;
   /** Returns the toast's undo. A target that is gone after an unknown outcome gets it too, without a result. */
-  readonly undo?: (results: readonly Result[]) => Notice["act"];
+  readonly undo?: (results: readonly Result[]) => Notice["act"] | Promise<Notice["act"]>;
   /** Called once every target is written or gone. */
   readonly onDone?: (results: readonly Result[]) => void;
 }
@@ -62,9 +62,9 @@ export function WriteDialog<Target, Input, Result>(
       await Promise.all(writes);
     }
 
-    if (results.length > 0) notices.notify(success(results), undo?.(results));
+    if (results.length > 0) notices.notify(success(results), await undo?.(results));
     if (goneNames.length > 0) {
-      notices.notify(words.gone(abbreviate(goneNames)), runner.mayBeApplied ? undo?.([]) : undefined);
+      notices.notify(words.gone(abbreviate(goneNames)), runner.mayBeApplied ? await undo?.([]) : undefined);
     }
     if (!signal.aborted) onDone?.(results);
   };

@@ -54,7 +54,7 @@ describeInBrowser("keys", () => {
     await page.locator(".output").getByText("green").waitFor();
     await fetch(`${agent.httpUrl}/v1/kv/app/web/color`, { method: "DELETE" });
     await page.getByText("Removed at").waitFor();
-    expect(await page.locator(".output").textContent()).toBe("green");
+    expect(await page.locator(".output").count()).toBe(0);
     await put("app/web/color", "blue");
     await page.locator(".output").getByText("blue").waitFor();
     expect(problems).toEqual([]);

@@ -257,7 +257,15 @@ describeOnCluster("the pages of keys", () => {
     const Item = { state: "dead", attempts: 3, reason: "no such image" };
     await root.json("PUT txn", [{ KV: { Verb: "restore", Key, Item } }]);
 
-    await see(await open(`dc1/kv/${Key}/edit`), /dead letter after 3 attempts.*Reason: no such image/u);
+    const notice = /dead letter after 3 attempts.*Reason: no such image/u;
+    await see(await open(`dc1/kv/${Key}/edit`), notice);
+
+    const page = await edit(Key, "mended");
+    for (const name of ["Save", "Save changes"]) await click(page, name);
+    await see(page, "Saved at");
+    await click(page, "Close");
+    await see(page, notice);
+    expect(await stored(Key)).toMatchObject({ Value: btoa("mended"), Item: { Attempts: 3 } });
     await root.json("DELETE kv/rejected/?recurse");
   });
 });

@@ -76,6 +76,7 @@ function followed(
 ): Source<KeyValues> {
   return {
     key: `values:${JSON.stringify([id, prefix, keys])}`,
+    isErasable: true,
     topics: [`kv:${prefix}`],
     // Transactions have no blocking queries, so agents without a stream are polled.
     pollIntervalMs: 5_000,

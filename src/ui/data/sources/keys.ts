@@ -34,6 +34,7 @@ export interface KeyState {
 export function oneKey(key: string): Source<KeyState> {
   return {
     key: `key:${key}`,
+    isErasable: true,
     topics: [`key:${key}`],
     read: async (agent, options) => {
       const { found: pair, index } = await kvRead(agent, exactKey(key), options);

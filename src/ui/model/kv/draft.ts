@@ -66,6 +66,20 @@ export function toEditorContent(value: Uint8Array): EditorContent {
   return { form: "hex", text: renderHex(value), textForm: plainText };
 }
 
+/** Drops the text that editing began with, which `textForm` holds. The contents encode as before. */
+export function withoutOriginal(writing: EditorContent): EditorContent {
+  const { form, text, textForm } = writing;
+  // Mixed line endings are listed by the lines of the original.
+  const isMixed = form === "text" && typeof textForm.breaks !== "string";
+  const own = isMixed ? formOf(bytesOfText(text, textForm)) : undefined;
+  return { ...writing, textForm: own?.kind === "text" ? own : { ...textForm, text: "" } };
+}
+
+/** Drops the value of a draft's base, which is then still in conflict with any other. */
+export function withoutValue(base: Content | undefined): Content | undefined {
+  return base && { value: new Uint8Array(), flags: base.flags };
+}
+
 /** Encodes the editor's contents; `undefined` while the hex or base64 is invalid. */
 export function encodeEditorContent({ form, text, textForm }: EditorContent): Uint8Array | undefined {
   if (form === "text") return bytesOfText(text, textForm);

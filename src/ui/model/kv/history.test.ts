@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { keepsValues, unlistedCount } from "./history.ts";
+import { fateOf, isPurged, keepsValues, unlistedCount } from "./history.ts";
 
 const rules = [
   { Prefix: "", MaxVersions: 0 },
@@ -23,4 +23,25 @@ test("each deletion's unlisted keys count once", () => {
     { Version: 7, Missing: 20 },
   ];
   expect(unlistedCount(rows)).toBe(23);
+});
+
+const version = (Version: number, more = {}) => ({ Version, Deleted: false, ValueOmitted: false, ...more });
+const [deletion, omitted] = [version(9, { Deleted: true }), version(4, { ValueOmitted: true })];
+
+test.each([
+  ["current", [version(4)]],
+  ["kept", [deletion, version(4)]],
+  ["replaced", [version(7), omitted]],
+  ["deleted", [deletion, omitted]],
+  ["deleted", [version(12), deletion, omitted]],
+  ["unlisted", [version(7)]],
+  ["unlisted", []],
+] as const)("a value that was read at index 5 is %s", (fate, versions) => {
+  expect(fateOf(versions, 5)).toBe(fate);
+});
+
+test("without a history, a write is no purge", () => {
+  const replaced = ["changes", "off"].map((recording) => isPurged({ found: [version(7)], recording }, 5));
+  const deleted = ["off", "unsupported"].map((recording) => isPurged({ found: [], recording }, 5));
+  expect([...replaced, ...deleted]).toEqual([true, false, true, false]);
 });

@@ -1,10 +1,10 @@
 /** Unsaved edits in a folder's table, and their reconciliation with the current entries. */
 import type { KvChange } from "../../../client/kv/changes.ts";
 import type { KvPair } from "../../../client/kv/kv.ts";
-import type { DraftStorage } from "./stored-draft.ts";
+import type { DraftOrigin, DraftStorage } from "./stored-draft.ts";
 import { formOf, inlineBytesMax, type TextForm } from "./value.ts";
 
-export interface InlineEdit {
+export interface InlineEdit extends DraftOrigin {
   /** Text when editing began. Comparing it instead of the index ignores writes that leave the value unchanged. */
   readonly base: string;
   readonly text: string;

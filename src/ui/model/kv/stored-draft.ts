@@ -2,8 +2,16 @@
 import { fromBase64 } from "../../../lib/bytes/base64.ts";
 import type { Content, EditorContent } from "./draft.ts";
 
+/** Links an unsaved edit to the stored value that it began with, so that a purge of that value reaches it. */
+export interface DraftOrigin {
+  /** `ModifyIndex` of the oldest entry whose value the edit may hold. */
+  readonly index?: number | undefined;
+  /** True once that value was removed from the edit. The user's own text may still contain it. */
+  readonly isPurged?: boolean | undefined;
+}
+
 /** Unsaved edit of a key. */
-export interface Draft {
+export interface Draft extends DraftOrigin {
   /** Content when editing began; `undefined` if the key did not exist. */
   readonly base: Content | undefined;
   readonly writing: EditorContent;

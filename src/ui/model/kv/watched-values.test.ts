@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import type { ListedVersion } from "./history.ts";
 import { valuesInRows, WatchedValues } from "./watched-values.ts";
 
 const row = (Key: string, ModifyIndex: number, Value: string): object => ({ Key, ModifyIndex, Value });
@@ -9,8 +10,16 @@ function watched(...responses: readonly (readonly object[])[]): WatchedValues {
   return values;
 }
 
-async function withdrawn(values: WatchedValues, listed: readonly number[] | undefined): Promise<string[]> {
-  const lines = await values.withdrawn(() => Promise.resolve(listed));
+/** Takes the versions that the history lists with their values, or its whole list. */
+async function withdrawn(
+  values: WatchedValues,
+  listed: readonly (number | ListedVersion)[] | "none" | "unknown",
+): Promise<string[]> {
+  const toVersion = (one: number | ListedVersion): ListedVersion =>
+    typeof one === "number" ? { Version: one, Deleted: false, ValueOmitted: false } : one;
+  const lines = await values.withdrawn(async () =>
+    typeof listed === "string" ? listed : listed.map(toVersion),
+  );
   return [...lines].filter((line) => !line.endsWith(","));
 }
 
@@ -21,10 +30,28 @@ test("withdraws a replaced value once the history omits its version", async () =
   expect(await withdrawn(values, [])).toEqual(['"Value": "newer"']);
 });
 
-test("keeps a value that is still current, or whose key has no history", async () => {
+test("keeps a value that is still current", async () => {
   expect(await withdrawn(watched([row("a", 1, "same")], [row("a", 2, "same")]), [2])).toEqual([]);
-  expect(await withdrawn(watched([row("a", 1, "old")], []), undefined)).toEqual([]);
 });
+
+test("withdraws a deleted value unless a rule keeps it", async () => {
+  const deletion = { Version: 3, Deleted: true, ValueOmitted: false };
+  const omitted = { Version: 1, Deleted: false, ValueOmitted: true };
+  const values = watched([row("a", 1, "old")], [row("a", 2, "new")]);
+  expect(await withdrawn(values, [2, omitted])).toEqual([]);
+  values.show([]);
+  expect(await withdrawn(values, [deletion, 2, omitted])).toEqual(['"Value": "old"']);
+});
+
+test.each(["none", "unknown"] as const)(
+  "with the history %s, only a deletion withdraws values",
+  async (listed) => {
+    const values = watched([row("a", 1, "old")], [row("a", 2, "new")]);
+    expect(await withdrawn(values, listed)).toEqual([]);
+    values.show([]);
+    expect(await withdrawn(values, listed)).toEqual(['"Value": "new"', '"Value": "old"']);
+  },
+);
 
 test("checks ten keys, and withdraws the replaced values of the others", async () => {
   const rows = Array.from({ length: 11 }, (_, at) => row(`k${at}`, 1, `v${at}`));

@@ -4,9 +4,16 @@ import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { StatusError } from "../../../client/http/errors.ts";
 import { problemOf } from "../../../client/http/problem.ts";
-import { anyValue } from "../../../client/json/reader.ts";
-import type { HttpClient, Reading } from "../../../client/http/http-client.ts";
-import { read, readWithHeaders, type ReadTarget } from "../../../client/http/indexed-read.ts";
+import {
+  readJson,
+  readQuery,
+  readRequest,
+  readText,
+  type HttpClient,
+  type Reading,
+  type ReadOptions,
+} from "../../../client/http/http-client.ts";
+import { readWithHeaders, type ReadTarget } from "../../../client/http/indexed-read.ts";
 import { parseReadTarget } from "../../../client/http/typed-request.ts";
 import { watch } from "../../../client/watch/watch.ts";
 import { apiHref, apiRoute } from "../../../client/http/route.ts";
@@ -102,7 +109,7 @@ function Changes({ path }: { readonly path: string }): JSX.Element {
   useStream(path, async (signal) => {
     if (request === undefined) return;
     let before = "";
-    const polling = watch((options) => read(live.agent, request, { ...options, to: anyValue }), {
+    const polling = watch((options) => readResponse(live.agent, request, options), {
       clock: webClock,
       signal,
     });
@@ -111,12 +118,12 @@ function Changes({ path }: { readonly path: string }): JSX.Element {
       for await (const event of polling) {
         if (event.kind !== "value") continue;
         setError(undefined);
-        const response = `${JSON.stringify(event.reading.value, null, 2)}\n`;
+        const { text: response } = event.reading.value;
         const time = new Date().toLocaleTimeString(languageTags[language.peek()]);
         const head = `${time}  X-Consul-Index: ${event.reading.index}`;
         const change = differences(before, response);
         before = response;
-        values.show(valuesIn(request, event.reading, response));
+        values.show(valuesIn(request, event.reading));
         setLines((known) => numbered(known, [{ text: head, kind: "head" }, ...change]));
       }
     } catch (failure) {
@@ -146,16 +153,39 @@ function Changes({ path }: { readonly path: string }): JSX.Element {
   );
 }
 
+interface WatchedResponse {
+  /** Ends with a line break. */
+  readonly text: string;
+  /** Undefined unless the response is JSON. A value read with `?raw` is text, whatever it contains. */
+  readonly json?: unknown;
+}
+
+async function readResponse(
+  agent: HttpClient,
+  target: ReadTarget,
+  options: ReadOptions,
+): Promise<Reading<WatchedResponse>> {
+  const query = { ...target.query, ...readQuery(options) };
+  const reply = await agent.request({ ...target, query, ...readRequest(options) });
+  // Index 0 would make the next blocking query return at once.
+  const index = reply.indexText === "0" ? "1" : (reply.indexText ?? "0");
+  if (reply.header("content-type")?.startsWith("text/plain") === true) {
+    return { value: { text: (await readText(reply.body)).replace(/\n?$/u, "\n") }, index };
+  }
+  const json = await readJson(reply.body);
+  return { value: { text: `${JSON.stringify(json, null, 2)}\n`, json }, index };
+}
+
 function valuesIn(
   { path, query }: ReadTarget,
-  reading: Reading<unknown>,
-  response: string,
+  { value, index }: Reading<WatchedResponse>,
 ): readonly ShownValue[] {
   if (!path.startsWith(keysPath)) return [];
-  if (query?.raw === undefined) return valuesInRows(reading.value);
-  const lines = response.split("\n").map((line) => line.trim());
-  const version = Number(query.version ?? reading.index);
-  return [{ key: path.slice(keysPath.length), namespace: "", version, lines }];
+  if (value.json !== undefined) return valuesInRows(value.json);
+  const lines = value.text.split("\n").map((line) => line.trim());
+  return [
+    { key: path.slice(keysPath.length), namespace: "", version: Number(query?.version ?? index), lines },
+  ];
 }
 
 /**
@@ -174,13 +204,14 @@ function versionLister(agent: HttpClient, { query }: ReadTarget, signal: AbortSi
         signal,
         to: (rows, reply) => {
           const recording = reply.header("x-proconsul-history");
-          return recording === "on" || recording === "changes" ? versionsInRows(rows) : undefined;
+          return recording === "on" || recording === "changes" ? versionsInRows(rows) : "none";
         },
       });
       return value;
     } catch (error) {
       if (error instanceof StatusError && error.status === 404) return [];
-      throw error;
+      if (problemOf(error) === undefined) throw error;
+      return problemOf(error)?.kind === "absent" ? "none" : "unknown";
     }
   };
 }

@@ -14,7 +14,7 @@ import { Checkbox } from "./checkbox.tsx";
 import { readImportPlan, type ImportChoice } from "./import-plan.ts";
 import { text } from "./text.ts";
 
-const ValueComparison = lazy(async () => (await import("../edit/comparison.tsx")).ValueComparison);
+const Replacement = lazy(async () => (await import("../edit/replacement.tsx")).Replacement);
 
 /** Maximum rows listed per category. */
 const rowsMax = 100;
@@ -183,14 +183,9 @@ function Change({
   return (
     <details onToggle={(event) => setOpen(event.currentTarget.open)}>
       <summary>{name}</summary>
-      {isOpen ? (
+      {isOpen && present !== undefined ? (
         <Masked name={entry.key}>
-          <ValueComparison
-            titles={[words.present, words.inFile]}
-            left={present?.Value}
-            right={entry.value}
-            flags={[present?.Flags, entry.flags]}
-          />
+          <Replacement titles={[words.present, words.inFile]} seen={present} wanted={entry} />
         </Masked>
       ) : null}
     </details>

@@ -28,6 +28,9 @@ export const text = messages({
     inNamespace: (namespace: string) => `Into the namespace ${namespace}:`,
     expires: (time: string) => `until ${time}`,
     losesTtl: "loses its TTL",
+    skipped_purged: "Its history was purged",
+    inParts: (count: string) =>
+      `This cluster cannot delete so many keys at once. The deletion needs ${count} parts, each a change of its own, so it can stop halfway.`,
     deleteMany: "Delete these keys?",
     manyDeleted: (_: string, count: number) => `Deleted ${plural(count, "key", "keys")}.`,
     manyRestored: (back: string, count: string) => `Restored ${back} of ${count} keys.`,
@@ -90,6 +93,9 @@ export const text = messages({
     inNamespace: (namespace: string) => `导入到命名空间 ${namespace}：`,
     expires: (time: string) => `${time} 过期`,
     losesTtl: "将失去 TTL",
+    skipped_purged: "其历史记录已被清除",
+    inParts: (count: string) =>
+      `此集群无法一次删除这么多键。删除需要分 ${count} 批进行，每批是一次独立的变更，因此可能中途停止。`,
     deleteMany: "删除这些键？",
     manyDeleted: (count: string) => `已删除 ${count} 个键。`,
     manyRestored: (back: string, count: string) => `已恢复 ${back} / ${count} 个键。`,

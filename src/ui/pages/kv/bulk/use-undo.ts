@@ -1,21 +1,41 @@
-/** Undo of a deletion. It writes back the values that the tab has read, so it needs no history. */
+/** Undo of a deletion. It writes back the values that the tab has read, so it needs no history. A purge ends it. */
 import type { KvPair } from "../../../../client/kv/kv.ts";
 import { planRestore, type PlannedStep } from "../../../model/kv/plans.ts";
 import type { Notice } from "../../../parts/notices.ts";
-import { useText, useUi } from "../../../parts/ui.ts";
+import { useText, useUi, type Ui } from "../../../parts/ui.ts";
 import { renderCount } from "../../../text/language.ts";
 import { keyBatch, type StepOutcome } from "../../../writers/keys-batch.ts";
 import { useWrite } from "../../../writes/use-write.ts";
 import { reasonOf, stepsWith } from "./batch.tsx";
+import { PurgedKeys } from "./purged-keys.ts";
 import { text } from "./text.ts";
 
 /** Maximum number of keys named for each reason. */
 const namesMax = 12;
 
-/** Returns a function that builds the toast's button. The report of an incomplete undo stays until it is dismissed. */
-export function useUndo(): (pairs: readonly KvPair[]) => Notice["act"] {
+const purgePollMs = 1_000;
+
+type Offer = NonNullable<Notice["act"]>;
+
+/** Removes the toast with `offer` once all its keys are purged. Ends when no toast has it. */
+async function followPurges({ live, notices }: Ui, offer: Offer, purged: PurgedKeys): Promise<void> {
+  const findToast = (): Notice | undefined => notices.shown.peek().find(({ act }) => act === offer);
+  while (!purged.isTotal) {
+    await new Promise((resolve) => setTimeout(resolve, purgePollMs));
+    if (findToast() === undefined) return;
+    await purged.refresh(live.agent);
+  }
+  notices.dismiss(findToast()?.id ?? 0);
+}
+
+/**
+ * Returns a function that builds the toast's button. The report of an incomplete undo stays until it is dismissed.
+ * `mayOverflow` says that the history may not hold all the keys.
+ */
+export function useUndo(): (pairs: readonly KvPair[], mayOverflow?: boolean) => Promise<Offer> {
   const words = useText(text);
-  const { notices, language } = useUi();
+  const ui = useUi();
+  const { live, notices, language } = ui;
   const runner = useWrite({ errors: "toast" });
   const number = (count: number): string => renderCount(count, language.value);
 
@@ -27,7 +47,11 @@ export function useUndo(): (pairs: readonly KvPair[]) => Notice["act"] {
     return steps.length > namesMax ? `${names} ${words.andMore(number(steps.length - namesMax))}` : names;
   };
 
-  return (pairs) => {
+  return async (pairs, mayOverflow = false) => {
+    const purged = new PurgedKeys(
+      pairs.map(({ Key }) => Key),
+      mayOverflow,
+    );
     const steps = planRestore(pairs);
     const outcomes = new Map<PlannedStep, StepOutcome>();
     const offer = { label: words.restore, run: (): void => void restore() };
@@ -38,6 +62,12 @@ export function useUndo(): (pairs: readonly KvPair[]) => Notice["act"] {
       // The failure of an earlier attempt no longer holds.
       for (const { id } of failures) notices.dismiss(id);
       const earlier = notices.shown.peek();
+      await purged.refresh(live.agent);
+      for (const step of steps) {
+        if (purged.has(step[0].key) && outcomes.get(step)?.kind !== "done") {
+          outcomes.set(step, { kind: "purged" });
+        }
+      }
       const isOver = await runner.run((perform) => perform(keyBatch, { steps }, { outcomes }));
       failures = notices.shown.peek().filter((notice) => notice.isError && !earlier.includes(notice));
 
@@ -54,8 +84,11 @@ export function useUndo(): (pairs: readonly KvPair[]) => Notice["act"] {
       const lines = [...byReason].slice(0, namesMax).map(([reason, some]) => `${reason}: ${nameKeys(some)}`);
       const mayRepeat = !isOver || stepsWith(outcomes, "refused").length > 0;
       notices.fail([report, ...lines].join("\n"), mayRepeat ? offer : undefined);
+      void followPurges(ui, offer, purged);
     };
 
+    await purged.refresh(live.agent);
+    void followPurges(ui, offer, purged);
     return offer;
   };
 }

@@ -32,6 +32,7 @@ import type { Syntax } from "../../../model/kv/value.ts";
 export interface CodeEditor {
   /** Replaces the text as an undoable change. */
   setText(text: string): void;
+  clearUndo(): void;
   setSyntax(syntax: Syntax): void;
   focus(): void;
   close(): void;
@@ -100,6 +101,7 @@ const theme = EditorView.theme({
 export function openCodeEditor(host: HTMLElement, options: CodeEditorOptions): CodeEditor {
   const root = host.shadowRoot ?? host.attachShadow({ mode: "open" });
   const language = new Compartment();
+  const undoHistory = new Compartment();
   const [anchor, head] = options.selection;
   const view = new EditorView({
     root,
@@ -111,7 +113,7 @@ export function openCodeEditor(host: HTMLElement, options: CodeEditorOptions): C
         EditorState.phrases.of(options.phrases),
         lineNumbers(),
         highlightSpecialChars(),
-        history(),
+        undoHistory.of(history()),
         drawSelection(),
         indentOnInput(),
         indentUnit.of("  "),
@@ -138,6 +140,11 @@ export function openCodeEditor(host: HTMLElement, options: CodeEditorOptions): C
     setText: (text) => {
       if (text === view.state.doc.toString()) return;
       view.dispatch({ changes: { from: 0, to: view.state.doc.length, insert: text } });
+    },
+    // The history's state lasts as long as its extension is configured.
+    clearUndo: () => {
+      view.dispatch({ effects: undoHistory.reconfigure([]) });
+      view.dispatch({ effects: undoHistory.reconfigure(history()) });
     },
     setSyntax: (syntax) => view.dispatch({ effects: language.reconfigure(syntaxes[syntax]()) }),
     focus: () => view.focus(),

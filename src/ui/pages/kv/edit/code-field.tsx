@@ -16,6 +16,8 @@ interface CodeFieldProps {
   readonly text: string;
   /** The editor reloads `text` only when this changes; otherwise the editor's content is authoritative. */
   readonly revision: number;
+  /** A change clears the undo history. */
+  readonly undoRevision: number;
   readonly syntax: Syntax;
   readonly label: string;
   readonly takesFocus: boolean;
@@ -26,6 +28,7 @@ interface CodeFieldProps {
 export function CodeField({
   text,
   revision,
+  undoRevision,
   syntax,
   label,
   takesFocus,
@@ -73,6 +76,7 @@ export function CodeField({
   }, []);
 
   useEffect(() => editor?.setText(latest.current.text), [editor, revision]);
+  useEffect(() => editor?.clearUndo(), [editor, undoRevision]);
   useEffect(() => editor?.setSyntax(syntax), [editor, syntax]);
 
   return (
@@ -80,6 +84,7 @@ export function CodeField({
       <div ref={host} class="code-editor" data-own-keys hidden={editor === undefined} />
       {editor === undefined ? (
         <textarea
+          key={undoRevision}
           ref={plain}
           class="code-plain mono"
           aria-label={label}

@@ -1,23 +1,42 @@
 /** Edit pane of an existing key. The draft survives closing until it is saved or discarded. */
 import type { JSX } from "preact";
-import { useMemo, useState } from "preact/hooks";
+import { useEffect, useMemo, useState } from "preact/hooks";
 import type { KvPair } from "../../../../client/kv/kv.ts";
+import { useLastKnown } from "../../../parts/hooks/use-last-known.ts";
+import { lazy } from "../../../parts/lazy.ts";
 import { useText } from "../../../parts/ui.ts";
+import { messages } from "../../../text/language.ts";
 import { Editor, useEditing } from "./editor.tsx";
 import { text } from "./text.ts";
 import { readTtl, TtlField } from "./ttl-field.tsx";
 import { useLostTtlMs } from "./use-conflict-text.ts";
 
+const ownText = messages({
+  en: {
+    deletedUnedited: "This key was deleted. Saving creates it again.",
+  },
+  zh: {
+    deletedUnedited: "此键已被删除。保存将重新创建它。",
+  },
+});
+
+const PurgeWatch = lazy(async () => (await import("./watches.ts")).PurgeWatch);
+
 export interface EditPaneProps {
   readonly name: string;
   /** Current entry on the agent. */
   readonly pair: KvPair | undefined;
+  /** Reports if there are unsaved edits. */
+  readonly onEdited: (isEdited: boolean) => void;
   readonly onClose: () => void;
 }
 
-export function EditPane({ name, pair, onClose }: EditPaneProps): JSX.Element {
+export function EditPane({ name, pair, onEdited, onClose }: EditPaneProps): JSX.Element {
   const words = useText(text);
-  const editing = useEditing(name, pair);
+  const { deletedUnedited } = useText(ownText);
+  const editing = useEditing({ slot: name, pair });
+  useEffect(() => onEdited(!editing.isIdle), [editing.isIdle]);
+  const { goneAtMs } = useLastKnown(name, pair);
   const [keepsExpiry, setKeepsExpiry] = useState(true);
   const [typedTtl, setTypedTtl] = useState<string>();
 
@@ -33,23 +52,31 @@ export function EditPane({ name, pair, onClose }: EditPaneProps): JSX.Element {
   const ttlMs = keepsExpiry ? wantedTtlMs : undefined;
 
   return (
-    <Editor
-      editing={editing}
-      target={ttlMs === "bad" ? undefined : { key: name, ttlMs }}
-      onClose={onClose}
-      takesFocus
-    >
-      {pair?.ExpiresAt === undefined && !hasLostTtl ? null : (
-        <label>
-          <input
-            type="checkbox"
-            checked={keepsExpiry}
-            onChange={(event) => setKeepsExpiry(event.currentTarget.checked)}
-          />
-          {hasLostTtl ? words.renewsTtl : words.keepsExpiry}
-        </label>
-      )}
-      {hasLostTtl && keepsExpiry ? <TtlField value={ttl} isRequired onChange={setTypedTtl} /> : null}
-    </Editor>
+    <>
+      {goneAtMs !== undefined && editing.isIdle ? (
+        <p class="banner" role="status">
+          {deletedUnedited}
+        </p>
+      ) : null}
+      {editing.outdatedIndex === undefined ? null : <PurgeWatch name={name} editing={editing} />}
+      <Editor
+        editing={editing}
+        target={ttlMs === "bad" ? undefined : { key: name, ttlMs }}
+        onClose={onClose}
+        takesFocus
+      >
+        {pair?.ExpiresAt === undefined && !hasLostTtl ? null : (
+          <label>
+            <input
+              type="checkbox"
+              checked={keepsExpiry}
+              onChange={(event) => setKeepsExpiry(event.currentTarget.checked)}
+            />
+            {hasLostTtl ? words.renewsTtl : words.keepsExpiry}
+          </label>
+        )}
+        {hasLostTtl && keepsExpiry ? <TtlField value={ttl} isRequired onChange={setTypedTtl} /> : null}
+      </Editor>
+    </>
   );
 }

@@ -197,3 +197,48 @@ test("a save without a response keeps the draft", async () => {
   editing.type("three");
   expect(editing.editState.value).toBe("mine");
 });
+
+test("a deletion empties an unedited editor and ends its undo, but leaves edits", async () => {
+  const fixture = new Fixture();
+  const pair = await fixture.write("secret");
+  const [idle, edited] = [fixture.open(pair), fixture.open(pair)];
+  edited.type("mine");
+  for (const editing of [idle, edited]) editing.receive(undefined);
+
+  expect([idle.writing.value.text, idle.undoRevision.value, idle.isIdle]).toEqual(["", 1, true]);
+  expect([edited.writing.value.text, edited.editState.value]).toEqual(["mine", "both"]);
+});
+
+test("a purge keeps the edits and their conflict, and marks them until they are saved", async () => {
+  const fixture = new Fixture();
+  const pair = await fixture.write("secret");
+  const editing = fixture.open(pair);
+  editing.type("mine");
+  editing.receive(await fixture.write("harmless"));
+  expect(editing.outdatedIndex).toBe(pair?.ModifyIndex);
+
+  editing.forgetEarlier();
+  expect([editing.editState.value, editing.isPurged, editing.outdatedIndex]).toEqual([
+    "both",
+    true,
+    undefined,
+  ]);
+  expect(JSON.stringify(editing.writing.value)).not.toContain("secret");
+
+  editing.keepMine();
+  await editing.save(fixture.perform, target);
+  editing.type("more");
+  expect([await fixture.stored(), editing.isPurged]).toEqual(["mine 7", false]);
+});
+
+test("a new key that is renamed after keeping mine has no conflict", async () => {
+  const fixture = new Fixture();
+  const editing = fixture.open(undefined);
+  editing.type("mine");
+  await fixture.write("theirs");
+  expect(await editing.save(fixture.perform, target)).toBe("clash");
+  editing.keepMine();
+
+  editing.rename();
+  expect([editing.editState.value, editing.writing.value.text]).toEqual(["mine", "mine"]);
+});

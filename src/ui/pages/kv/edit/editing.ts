@@ -6,6 +6,8 @@ import {
   encodeEditorContent,
   parseFlags,
   editStateOf,
+  withoutOriginal,
+  withoutValue,
   type Content,
   type EditState,
   type EditorContent,
@@ -30,6 +32,8 @@ export interface EditingParts {
   /** Storage key of the draft: the key itself, or a placeholder for a new key. */
   readonly slot: string;
   readonly pair: KvPair | undefined;
+  /** True in the form of a new key, whose name can change. Its stored draft is then based on no entry. */
+  readonly isUnnamed?: boolean;
 }
 
 const empty = new Uint8Array();
@@ -47,6 +51,9 @@ export class Editing {
   readonly #base;
   readonly #expiresAtMs;
   readonly #isPersistent = signal(true);
+  readonly #heldIndex;
+  readonly #isPurged;
+  readonly #undoRevision = signal(0);
   /** True from a write until its response, so it stays true if that is lost. */
   #mayBeApplied = false;
   /** Content to save; `undefined` while the value or flags are invalid. */
@@ -62,6 +69,8 @@ export class Editing {
     this.#now = signal(pair);
     this.#base = signal(draft === undefined ? contentOf(pair) : draft.base);
     this.#expiresAtMs = signal(draft === undefined ? pair?.ExpiresAt : draft.expiresAtMs);
+    this.#heldIndex = signal(draft?.index ?? pair?.ModifyIndex);
+    this.#isPurged = signal(draft?.isPurged === true);
     this.mine = computed(() => {
       const value = encodeEditorContent(this.#writing.value);
       const flags = parseFlags(this.#flags.value);
@@ -79,6 +88,21 @@ export class Editing {
   /** Revision counter, incremented when anything but typing changes the content. */
   get revision(): ReadonlySignal<number> {
     return this.#revision;
+  }
+
+  /** Incremented when the editor must forget its undo history, which holds earlier values. */
+  get undoRevision(): ReadonlySignal<number> {
+    return this.#undoRevision;
+  }
+
+  /** `ModifyIndex` of the oldest entry whose value the base or the undo history may hold, unless it is current. */
+  get outdatedIndex(): number | undefined {
+    return this.#heldIndex.value === this.#now.value?.ModifyIndex ? undefined : this.#heldIndex.value;
+  }
+
+  /** True if the unsaved edits began with a value that has since been purged. */
+  get isPurged(): boolean {
+    return this.#isPurged.value && !this.isIdle;
   }
 
   get flags(): ReadonlySignal<string> {
@@ -130,7 +154,7 @@ export class Editing {
     this.#revision.value += 1;
   };
 
-  /** Applies a live update. Never replaces the user's edits. */
+  /** Applies a live update. Never replaces the user's edits. Without any, a deletion empties the editor. */
   receive(next: KvPair | undefined): void {
     const known = this.#now.peek();
     if (next !== undefined && known !== undefined && next.ModifyIndex < known.ModifyIndex) return;
@@ -140,7 +164,30 @@ export class Editing {
     const endsTtl = known?.ExpiresAt !== undefined && this.editState.peek() === "mine";
     if (endsTtl || next?.ExpiresAt !== undefined) this.#expiresAtMs.value = next?.ExpiresAt;
     // The user's own save also arrives as an update and must not reset the editor.
-    if (next !== undefined && isUntouched && this.editState.peek() !== "saved") this.#take(next);
+    if (isUntouched && this.editState.peek() !== "saved") this.#take(next);
+    this.#heldIndex.value = this.#heldIndex.peek() ?? next?.ModifyIndex;
+  }
+
+  /** Erases the earlier values from the base and the undo history, after a purge. Keeps the user's edits. */
+  forgetEarlier(): void {
+    const [editState, now] = [this.editState.peek(), this.#now.peek()];
+    if (editState === "theirs") return this.#take(now);
+
+    if (editState === "saved") this.#rebase(now);
+    else if (editState === "both" || now === undefined) {
+      this.#base.value = withoutValue(this.#base.peek());
+      this.#isPurged.value = true;
+    }
+    this.#writing.value = withoutOriginal(this.#writing.peek());
+    this.#heldIndex.value = now?.ModifyIndex;
+    this.#undoRevision.value += 1;
+  }
+
+  /** Forgets the entry that a new key's previous name belonged to. */
+  rename(): void {
+    this.#now.value = undefined;
+    this.#heldIndex.value = undefined;
+    this.#rebase(undefined);
   }
 
   /** Saves with check-and-set. Rejects like a request, keeping the draft. */
@@ -164,6 +211,7 @@ export class Editing {
     this.#now.value = current === "unknown" ? pairWith(wanted, key, seen) : current;
     if (isSaved) {
       this.#base.value = wanted;
+      this.#isPurged.value = false;
       this.#expiresAtMs.value = this.#now.peek()?.ExpiresAt;
     }
     return isSaved;
@@ -172,13 +220,14 @@ export class Editing {
   /** Loads the agent's version into the editor. Returns an undo function. */
   takeTheirs(): () => void {
     const [base, writing, flags] = [this.#base.peek(), this.#writing.peek(), this.#flags.peek()];
-    const expiresAtMs = this.#expiresAtMs.peek();
+    const [expiresAtMs, heldIndex] = [this.#expiresAtMs.peek(), this.#heldIndex.peek()];
     this.#take(this.#now.peek());
     return () => {
       this.put(writing);
       this.#flags.value = flags;
       this.#base.value = base;
       this.#expiresAtMs.value = expiresAtMs;
+      this.#heldIndex.value = heldIndex;
     };
   }
 
@@ -218,13 +267,18 @@ export class Editing {
 
   /** Persists the draft, or deletes it if there are no unsaved changes. */
   readonly keep = (): void => {
-    const { drafts, slot } = this.#parts;
+    const { drafts, slot, isUnnamed = false } = this.#parts;
     if (this.isIdle) return drafts.drop(slot);
-    this.#isPersistent.value = drafts.put(slot, {
+    const origin = {
       base: this.#base.peek(),
+      expiresAtMs: this.#expiresAtMs.peek(),
+      index: this.#heldIndex.peek(),
+      isPurged: this.#isPurged.peek(),
+    };
+    this.#isPersistent.value = drafts.put(slot, {
+      ...(isUnnamed ? { base: undefined } : origin),
       writing: this.#writing.peek(),
       flags: this.#flags.peek(),
-      expiresAtMs: this.#expiresAtMs.peek(),
       atMs: Date.now(),
     });
   };
@@ -243,6 +297,9 @@ export class Editing {
     this.#rebase(pair);
     this.#flags.value = String(pair?.Flags ?? 0n);
     this.put(toEditorContent(pair?.Value ?? empty));
+    this.#heldIndex.value = pair?.ModifyIndex;
+    this.#isPurged.value = false;
+    this.#undoRevision.value += 1;
   }
 }
 

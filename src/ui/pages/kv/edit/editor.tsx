@@ -1,17 +1,15 @@
 /** Value editor shared by existing and new keys. */
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useLayoutEffect, useMemo } from "preact/hooks";
-import type { KvPair } from "../../../../client/kv/kv.ts";
 import { rewrite } from "../../../model/kv/draft.ts";
-import { formatJson } from "../../../model/kv/format-json.ts";
 import { openDrafts } from "../../../model/kv/stored-draft.ts";
 import { useText, useUi } from "../../../parts/ui.ts";
 import { CodeField } from "./code-field.tsx";
-import { Editing } from "./editing.ts";
+import { Editing, type EditingParts } from "./editing.ts";
 import { FileButton, FlagsField, FormChoice, useSyntax } from "./edit-tools.tsx";
 import { SaveTools, type SaveProps } from "./save-tools.tsx";
 import { text } from "./text.ts";
-import { lazy } from "../../../parts/lazy.ts";
+import { lazy, reloadWhenServed } from "../../../parts/lazy.ts";
 
 const Conflict = lazy(async () => (await import("./conflict.tsx")).Conflict);
 
@@ -56,10 +54,12 @@ export function Editor({
       {editState === "both" || editState === "theirs" ? (
         <Conflict editing={editing} onGone={onClose} />
       ) : null}
+      {editing.isPurged ? <p class="banner">{words.purgedDraft}</p> : null}
       {editing.isPersistent.value ? null : <p class="banner">{words.notPersisted}</p>}
       <CodeField
         text={writing.text}
         revision={editing.revision.value}
+        undoRevision={editing.undoRevision.value}
         syntax={checked}
         label={words.value}
         takesFocus={takesFocus}
@@ -81,14 +81,15 @@ export function Editor({
 function FormatButton({ editing }: { readonly editing: Editing }): JSX.Element {
   const words = useText(text);
   const { notices } = useUi();
-  const format = (): void => {
+  const format = async (): Promise<void> => {
+    const { formatJson } = await import("../../../model/kv/format-json.ts");
     const writing = editing.writing.peek();
     const formatted = formatJson(writing.text);
     if (formatted === undefined) notices.notify(words.noJson);
     else editing.put({ ...writing, text: formatted });
   };
   return (
-    <button type="button" class="quiet-button" onClick={format}>
+    <button type="button" class="quiet-button" onClick={() => void format().catch(reloadWhenServed)}>
       {words.format}
     </button>
   );
@@ -98,14 +99,16 @@ function FormatButton({ editing }: { readonly editing: Editing }): JSX.Element {
 const keepEveryMs = 300;
 
 /** Creates an edit session that receives live updates and persists its draft. */
-export function useEditing(slot: string, pair: KvPair | undefined): Editing {
-  const { router } = useUi();
+export function useEditing(parts: Omit<EditingParts, "drafts">): Editing {
+  const { slot, pair } = parts;
+  const { router, drafts } = useUi();
   const { scope } = router;
   const editing = useMemo(
-    () => new Editing({ drafts: openDrafts(sessionStorage, scope), slot, pair }),
+    () => new Editing({ ...parts, drafts: openDrafts(drafts.storage, scope) }),
     [scope, slot],
   );
   useEffect(() => editing.receive(pair), [editing, pair]);
+  useLayoutEffect(() => (editing.isIdle ? undefined : drafts.hold()), [editing.isIdle]);
   const { value: writing } = editing.writing;
   const { value: flags } = editing.flags;
   // Layout effects end at once on unmount, so nothing stores the draft after a logout has removed it.

@@ -2,6 +2,7 @@
 import type { JSX } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import { foldersTo, isFolder, nameOf, typedPath } from "../../../model/kv/paths.ts";
+import { lazy } from "../../../parts/lazy.ts";
 import { PageTitle } from "../../../parts/page-title.tsx";
 import { useText, useUi } from "../../../parts/ui.ts";
 import { usePageStyle } from "../../../parts/page-style.ts";
@@ -10,12 +11,15 @@ import { Editor, useEditing } from "./editor.tsx";
 import { text } from "./text.ts";
 import { readTtl, TtlField } from "./ttl-field.tsx";
 
+const Namesake = lazy(async () => (await import("./watches.ts")).Namesake);
+
 export function NewKeyPane({ prefix }: { readonly prefix: string }): JSX.Element {
   usePageStyle(style);
   const words = useText(text);
   const { router } = useUi();
   // The NUL prefix cannot collide with a key that a browser can request.
-  const editing = useEditing(`\u0000new ${prefix}`, undefined);
+  const editing = useEditing({ slot: `\u0000new ${prefix}`, pair: undefined, isUnnamed: true });
+  const taken = editing.now.value?.Key;
 
   const typed = router.query.value.get("key") ?? prefix;
   const ttl = router.query.value.get("ttl") ?? "";
@@ -32,8 +36,7 @@ export function NewKeyPane({ prefix }: { readonly prefix: string }): JSX.Element
   }, []);
 
   const rename = (name: string): void => {
-    // Discards any conflict found under the previous name.
-    editing.receive(undefined);
+    editing.rename();
     router.setQuery({ key: name });
   };
 
@@ -58,6 +61,7 @@ export function NewKeyPane({ prefix }: { readonly prefix: string }): JSX.Element
           ? words.creates([...foldersTo(key), key].map(nameOf).join(" ▸ "))
           : words.nameWhy}
       </p>
+      {taken === undefined ? null : <Namesake name={taken} editing={editing} />}
       <Editor
         editing={editing}
         target={target}

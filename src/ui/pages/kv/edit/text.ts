@@ -35,6 +35,8 @@ export const text = messages({
     conflict: "Edit conflict",
     savedMeanwhile: "Someone else changed this key. Your edits are preserved.",
     deletedMeanwhile: "Someone else deleted this key. Your edits are preserved.",
+    purgedDraft:
+      "The value that you began editing has left the history. Your unsaved edits may still contain it.",
     expiredMeanwhile: "This key has expired. Your edits are preserved.",
     nameTaken: "A key with this name already exists. Your text is preserved.",
     theirs: "theirs",
@@ -106,6 +108,7 @@ export const text = messages({
     conflict: "编辑冲突",
     savedMeanwhile: "其他人修改了此键。您的内容没有丢失。",
     deletedMeanwhile: "其他人删除了此键。您的内容仍在这里。",
+    purgedDraft: "您开始编辑时的值已从历史记录中移除。未保存的修改中可能仍包含它。",
     expiredMeanwhile: "此键已过期。您的内容仍在这里。",
     nameTaken: "已存在同名的键。您的内容仍在这里。",
     theirs: "对方的",

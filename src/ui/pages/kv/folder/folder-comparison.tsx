@@ -37,6 +37,7 @@ const pageRows = 50;
 function pairsBelow(prefix: string): Source<readonly KvPair[]> {
   return {
     key: `pairs:${prefix}`,
+    isErasable: true,
     topics: [`kv:${prefix}`],
     pollIntervalMs: 30_000,
     read: async (agent, options) => ({ value: await kvList(agent, exactKey(prefix), options), index: "0" }),

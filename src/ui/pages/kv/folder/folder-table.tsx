@@ -40,11 +40,15 @@ export function FolderTable({
   const { total, from, paths, span } = useFolderPage(prefix);
   const editing = useInlineEdits(prefix);
   const [revision, setRevision] = useState(0);
-  const { dialogs } = useUi();
+  const ui = useUi();
+  const { dialogs } = ui;
 
   const live = useLive(valuesOn({ prefix, span, paths, valueBytesMax: inlineBytesMax }, revision));
-  // Keeps the fields mounted while a new or deleted key reloads the page.
-  const { value: values } = useLastKnown(prefix, live.value.value);
+  // Keeps the fields mounted while a new or deleted key reloads the page. A tab that has stopped reading would
+  // miss a deletion, so it drops them.
+  const { isLive } = ui.live.connection.value;
+  const last = useLastKnown(`${isLive} ${prefix}`, live.value.value);
+  const { value: values } = isLive ? last : live.value;
   const { problem } = live.freshness.value;
   const reasons = useReadOnlyReasons(paths);
 

@@ -84,7 +84,7 @@ export function KeyRow({
     return { form: inline, stored: readable?.kind === "text" ? readable.text : undefined };
   }, [pair]);
 
-  const size = pair?.Value.length ?? values?.skipped.get(path);
+  const size = sizeOf(values, path);
   const obstacle = typeof form === "string" ? form : skipReasonOf(values, path, size);
   const storedText = stored ?? "";
   const edit = editing.edits.value.get(path);
@@ -103,9 +103,13 @@ export function KeyRow({
         <Masked name={path}>
           {isEditable || edit !== undefined ? (
             <ValueField
+              // A new field has nothing to undo.
+              key={edit?.isPurged}
               label={words.valueLabel(name)}
               value={edit?.text ?? storedText}
-              onChange={(typed) => editing.set(path, { base: edit?.base ?? storedText, text: typed })}
+              onChange={(typed) =>
+                editing.set(path, { base: storedText, index: pair?.ModifyIndex, ...edit, text: typed })
+              }
               onRevert={() => editing.set(path, undefined)}
               onReview={onReview}
             />
@@ -125,6 +129,10 @@ export function KeyRow({
       <td>{isFolder(path) ? null : <RowMenu {...row} />}</td>
     </tr>
   );
+}
+
+function sizeOf(values: KeyValues | undefined, path: string): number | undefined {
+  return values?.pairs.get(path)?.Value.length ?? values?.skipped.get(path);
 }
 
 function skipReasonOf(

@@ -1,6 +1,6 @@
 /** Edit state of a folder's table. It survives navigation and a reload, but not closing the tab. */
-import { signal, type ReadonlySignal } from "@preact/signals";
-import { useMemo } from "preact/hooks";
+import { batch, signal, type ReadonlySignal } from "@preact/signals";
+import { useEffect, useMemo } from "preact/hooks";
 import {
   loadEdits,
   storeEdits,
@@ -20,19 +20,33 @@ export interface InlineEditing {
 }
 
 export function useInlineEdits(prefix: string): InlineEditing {
-  const slot = `proconsul-edits ${useUi().router.scope} ${prefix}`;
-  return useMemo(() => {
-    const edits = signal(loadEdits(sessionStorage, slot));
+  const { router, drafts } = useUi();
+  const slot = `proconsul-edits ${router.scope} ${prefix}`;
+  const editing = useMemo(() => {
+    const edits = signal(loadEdits(drafts.storage, slot));
     const isPersistent = signal(true);
-    const put = (next: InlineEdits): void => {
-      edits.value = next;
-      isPersistent.value = storeEdits(sessionStorage, slot, next);
-    };
+    const put = (next: InlineEdits): void =>
+      batch(() => {
+        edits.value = next;
+        isPersistent.value = storeEdits(drafts.storage, slot, next);
+      });
     return {
       edits,
       isPersistent,
-      set: (key, edit) => put(withEdit(edits.peek(), key, edit)),
+      set: (key: string, edit: InlineEdit | undefined) => put(withEdit(edits.peek(), key, edit)),
       clear: () => put(new Map()),
     };
   }, [slot]);
+
+  // A purge changes the stored edits.
+  const { edits, isPersistent } = editing;
+  useEffect(
+    () =>
+      drafts.storedNames.subscribe(() => {
+        if (isPersistent.peek()) edits.value = loadEdits(drafts.storage, slot);
+      }),
+    [editing],
+  );
+  useEffect(() => (isPersistent.value ? undefined : drafts.hold()), [isPersistent.value]);
+  return editing;
 }

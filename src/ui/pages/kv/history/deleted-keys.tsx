@@ -3,6 +3,7 @@ import type { JSX } from "preact";
 import type { KvDeletedKey } from "../../../../client/kv/history.ts";
 import { deletedBelow } from "../../../data/sources/key-history.ts";
 import { listsChanges, unlistedCount } from "../../../model/kv/history.ts";
+import { lazy } from "../../../parts/lazy.ts";
 import { Loaded } from "../../../parts/loaded.tsx";
 import { usePageStyle } from "../../../parts/page-style.ts";
 import { useText, useUi } from "../../../parts/ui.ts";
@@ -15,10 +16,14 @@ import { NoHistory, Operation, PurgeButton, WhenAndWho } from "./parts.tsx";
 import { RestoreButton } from "./restore.tsx";
 import { text } from "./text.ts";
 
+const RestoreDeletionDialog = lazy(
+  async () => (await import("./restore-deletion.tsx")).RestoreDeletionDialog,
+);
+
 export function DeletedKeys({ prefix }: { readonly prefix: string }): JSX.Element {
   usePageStyle(style);
   const words = useText(text);
-  const { router } = useUi();
+  const { dialogs, router } = useUi();
   const after = router.query.value.get("after") ?? undefined;
   const disabledReason = useReadOnlyReason(prefix);
 
@@ -28,6 +33,18 @@ export function DeletedKeys({ prefix }: { readonly prefix: string }): JSX.Elemen
         <>
           <KeepOffer prefix={prefix} recording={recording} />
           <Unlisted rows={found} />
+          {next !== undefined || found.some(({ ValueOmitted }) => !ValueOmitted) ? (
+            <div class="toolbar">
+              <button
+                type="button"
+                disabled={disabledReason !== undefined}
+                title={disabledReason}
+                onClick={() => dialogs.open(<RestoreDeletionDialog prefix={prefix} />)}
+              >
+                {words.restoreDeletion}
+              </button>
+            </div>
+          ) : null}
           {found.length === 0 ? (
             <NoHistory recording={recording} empty={words.noDeleted} />
           ) : (

@@ -6,6 +6,7 @@ import type { AgentApi } from "../../../data/live.ts";
 import { versionsOf } from "../../../data/sources/key-history.ts";
 import { ErrorMessage } from "../../../parts/error-message.tsx";
 import { useLive } from "../../../parts/hooks/use-live.ts";
+import { lazy } from "../../../parts/lazy.ts";
 import { useText, useUi } from "../../../parts/ui.ts";
 import { keyRestore, type KeyVersion } from "../../../writers/key-history.ts";
 import { WriteDialog } from "../../../writes/write-dialog.tsx";
@@ -14,6 +15,8 @@ import { Masked } from "../masked.tsx";
 import { usePlan } from "../use-plan.ts";
 import { text } from "./text.ts";
 import { parentOfSequenceKey } from "../../../../domain/sequence-keys.ts";
+
+const Replacement = lazy(async () => (await import("../edit/replacement.tsx")).Replacement);
 
 export function RestoreButton({
   target,
@@ -54,8 +57,9 @@ function RestoreDialog({ target }: { readonly target: KeyVersion }): JSX.Element
   const { value: versions, error } = usePlan(target, readVersions);
   const [pair, planned] = versions ?? [];
   const listed = useLive(versionsOf(key)).value.value?.found;
-  const isPurged = listed?.every(({ Version, ValueOmitted }) => Version !== version || ValueOmitted) === true;
-  const earlier = isPurged ? undefined : planned;
+  const isKept = listed?.some(({ Version, ValueOmitted }) => Version === version && !ValueOmitted);
+  const earlier = isKept === true ? planned : undefined;
+  const title = words.versionTitle(version);
   const isDeleted = versions !== undefined && pair === undefined;
 
   return (
@@ -70,15 +74,23 @@ function RestoreDialog({ target }: { readonly target: KeyVersion }): JSX.Element
     >
       <ErrorMessage text={error} />
       {earlier === undefined ? (
-        versions && <p>{words.notRetained}</p>
+        versions && listed && <p>{words.notRetained}</p>
       ) : (
         <Masked name={key}>
-          <ValueComparison
-            titles={[pair === undefined ? words.delete : words.currentValue, words.versionTitle(version)]}
-            left={pair?.Value}
-            right={earlier.Value}
-            flags={[pair?.Flags, earlier.Flags]}
-          />
+          {pair === undefined ? (
+            <ValueComparison
+              titles={[words.delete, title]}
+              left={undefined}
+              right={earlier.Value}
+              flags={[undefined, earlier.Flags]}
+            />
+          ) : (
+            <Replacement
+              titles={[words.currentValue, title]}
+              seen={pair}
+              wanted={{ value: earlier.Value, flags: earlier.Flags }}
+            />
+          )}
         </Masked>
       )}
       <p class="quiet">{words.restoreWhy}</p>

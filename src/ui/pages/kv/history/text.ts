@@ -53,6 +53,7 @@ export const text = messages({
     mayBeIncomplete:
       "More keys may have been deleted together with these. If the history's limits have dropped them, only a backup can restore them.",
     restore: "Restore",
+    restoreDeletion: "Restore last deletion…",
     restoreVersion: (version: number) => `Restore version ${version}`,
     restoreKey: (key: string) => `Restore ${key}`,
     restored: (key: string) => `Restored ${key}.`,
@@ -129,6 +130,7 @@ export const text = messages({
       `另有 ${number} 个键与这些键一同被删除。历史记录中已没有它们，只能从备份恢复。`,
     mayBeIncomplete: "可能还有其他键与这些键一同被删除。如果它们已超出历史记录的限额，则只能从备份恢复。",
     restore: "恢复",
+    restoreDeletion: "恢复最近一次删除…",
     restoreVersion: (version: number) => `恢复版本 ${version}`,
     restoreKey: (key: string) => `恢复 ${key}`,
     restored: (key: string) => `${key} 已恢复。`,

@@ -11,11 +11,13 @@ const text = messages({
   en: {
     dead: (attempts: number, stalls: number) =>
       `This item is a dead letter after ${plural(attempts, "attempt", "attempts")} and ${plural(stalls, "stall", "stalls")}. No worker gets it until it is retried.`,
+    deadUncounted: "This item is a dead letter. No worker gets it until it is retried.",
     reason: "Reason:",
   },
   zh: {
     dead: (attempts: number, stalls: number) =>
       `此任务经过 ${attempts} 次尝试和 ${stalls} 次中断后成为死信。重试之前不会交给任何 Worker。`,
+    deadUncounted: "此任务是死信。重试之前不会交给任何 Worker。",
     reason: "原因：",
   },
 });
@@ -39,7 +41,8 @@ export function DeadLetterNotice({ name }: { readonly name: string }): JSX.Eleme
 
   return (
     <p class="banner">
-      {words.dead(item.attempts ?? 0, item.stalls ?? 0)}{" "}
+      {/* A plain write of the key resets the count. */}
+      {item.attempts === undefined ? words.deadUncounted : words.dead(item.attempts, item.stalls ?? 0)}{" "}
       {item.reason === undefined ? "" : `${words.reason} ${item.reason}`}
     </p>
   );

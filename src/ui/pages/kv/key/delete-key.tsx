@@ -6,7 +6,8 @@ import { messages } from "../../../text/language.ts";
 import { keyDeletion } from "../../../writers/keys.ts";
 import { WriteDialog } from "../../../writes/write-dialog.tsx";
 import { useUndo } from "../bulk/use-undo.ts";
-import { NoCopy } from "../history/no-copy.tsx";
+import { NoCopy, readCopyRisk } from "../history/no-copy.tsx";
+import { usePlan } from "../use-plan.ts";
 
 const text = messages({
   en: {
@@ -28,6 +29,7 @@ const text = messages({
 export function DeleteKeyDialog({ pair }: { readonly pair: KvPair }): JSX.Element {
   const words = useText(text);
   const undo = useUndo();
+  const { value: risk } = usePlan(pair, (agent) => readCopyRisk(agent, [pair]));
   return (
     <WriteDialog
       writer={keyDeletion}
@@ -41,7 +43,7 @@ export function DeleteKeyDialog({ pair }: { readonly pair: KvPair }): JSX.Elemen
     >
       <p class="mono">{pair.Key}</p>
       <p class="quiet">{words.deleteWhy}</p>
-      <NoCopy keys={[pair.Key]} />
+      <NoCopy risk={risk} />
       {pair.Session === "" ? null : <p class="banner">{words.deleteLocked}</p>}
     </WriteDialog>
   );

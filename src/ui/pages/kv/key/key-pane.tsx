@@ -1,4 +1,5 @@
 /** Key pane: shows the value or its history, and switches to the editor on request. */
+import { signal } from "@preact/signals";
 import type { ComponentChildren, JSX } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import type { KvPair } from "../../../../client/kv/kv.ts";
@@ -11,7 +12,6 @@ import { openDrafts } from "../../../model/kv/stored-draft.ts";
 import { formOf, syntaxOf } from "../../../model/kv/value.ts";
 import { Changing } from "../../../parts/changing.tsx";
 import { CopyCommands } from "../../../parts/copy.tsx";
-import { DeletedBanner } from "../../../parts/deleted-banner.tsx";
 import { Fact, HeadFacts } from "../../../parts/head-facts.tsx";
 import { Icon } from "../../../parts/icon.tsx";
 import { lazy } from "../../../parts/lazy.ts";
@@ -45,6 +45,10 @@ export function KeyPane({ name }: { readonly name: string }): JSX.Element {
   const pair = live.value.value?.pair;
   const disabledReason = useReadOnlyReason(name);
   const actions = usePathActions();
+  // A hidden tab drops the entry, which closes the editor unless it has edits.
+  const [isEdited, setEdited] = useState(false);
+  const { value: last } = useLastKnown(name, live.value.value);
+  const shown = isWriting && isEdited ? { ...live, value: signal(last) } : live;
 
   const write = (isWanted: boolean): void =>
     router.setQuery({ do: isWanted ? "write" : undefined, view: undefined });
@@ -80,9 +84,13 @@ export function KeyPane({ name }: { readonly name: string }): JSX.Element {
           ]}
         />
       )}
-      <Loaded live={live}>
+      <Loaded live={shown}>
         {(state) => {
-          if (isWriting) return <EditPane name={name} pair={state.pair} onClose={() => write(false)} />;
+          if (isWriting) {
+            return (
+              <EditPane name={name} pair={state.pair} onEdited={setEdited} onClose={() => write(false)} />
+            );
+          }
           if (showsHistory) {
             return <KeyHistory name={name} disabledReason={disabledReason} />;
           }
@@ -168,9 +176,9 @@ const EditPane = lazy(async () => (await import("../edit/edit-pane.tsx")).EditPa
 const KeyHistory = lazy(async () => (await import("../history/key-history.tsx")).KeyHistory);
 const KeyLock = lazy(async () => (await import("../../locks/locks.tsx")).KeyLock);
 const MissingKey = lazy(async () => (await import("./missing-key.tsx")).MissingKey);
-const PurgeWatch = lazy(async () => (await import("./missing-key.tsx")).PurgeWatch);
+const DeletedKey = lazy(async () => (await import("./missing-key.tsx")).DeletedKey);
 
-/** Shows the key. If it is deleted meanwhile, its last value stays visible while the history lists the key. */
+/** Shows the key. If it is deleted meanwhile, its last value stays visible while a rule keeps it. */
 function Known({
   state,
   name,
@@ -181,29 +189,33 @@ function Known({
   readonly onWrite: () => void;
 }): JSX.Element {
   const { value: pair, goneAtMs } = useLastKnown(name, state.pair);
-  const [purged, setPurged] = useState<KvPair>();
+  const value = pair && (
+    <>
+      <ValueView value={pair.Value} name={pair.Key}>
+        <Summary pair={pair} />
+      </ValueView>
+      <HeadFacts>
+        {(["Flags", "ModifyIndex", "CreateIndex", "LockIndex"] as const).map((title) => (
+          <Fact key={title} title={title}>
+            <Changing value={String(pair[title])} />
+          </Fact>
+        ))}
+      </HeadFacts>
+    </>
+  );
+
   return (
     <>
       <DraftNotice name={name} onWrite={onWrite} />
       <KeyLock name={name} />
       {parentOfSequenceKey(name) === undefined ? null : <DeadLetterNotice name={name} />}
-      {pair === undefined || pair === purged ? (
-        <MissingKey name={name} />
+      {pair === undefined ? <MissingKey name={name} /> : null}
+      {pair === undefined || goneAtMs === undefined ? (
+        value
       ) : (
-        <>
-          {goneAtMs === undefined ? null : <PurgeWatch name={name} onPurged={() => setPurged(pair)} />}
-          <DeletedBanner atMs={goneAtMs} />
-          <ValueView value={pair.Value} name={pair.Key}>
-            <Summary pair={pair} />
-          </ValueView>
-          <HeadFacts>
-            {(["Flags", "ModifyIndex", "CreateIndex", "LockIndex"] as const).map((title) => (
-              <Fact key={title} title={title}>
-                <Changing value={String(pair[title])} />
-              </Fact>
-            ))}
-          </HeadFacts>
-        </>
+        <DeletedKey pair={pair} atMs={goneAtMs}>
+          {value}
+        </DeletedKey>
       )}
     </>
   );
@@ -218,9 +230,9 @@ function DraftNotice({
   readonly onWrite: () => void;
 }): JSX.Element | null {
   const words = useText(text);
-  const { router, nowMs, language } = useUi();
+  const { router, drafts, nowMs, language } = useUi();
   const { scope } = router;
-  const draft = useMemo(() => openDrafts(sessionStorage, scope).get(name), [scope, name]);
+  const draft = useMemo(() => openDrafts(drafts.storage, scope).get(name), [scope, name]);
   if (draft === undefined) return null;
   return (
     <p class="banner">

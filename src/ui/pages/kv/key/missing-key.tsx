@@ -1,13 +1,15 @@
 /** Not-found pane for a key, with links to create it or open the nearest folder. */
-import type { JSX } from "preact";
+import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
+import type { KvPair } from "../../../../client/kv/kv.ts";
 import { kvChildren } from "../../../../client/kv/pages.ts";
 import { problemOf } from "../../../../client/http/problem.ts";
 import type { AgentApi } from "../../../data/live.ts";
-import { versionsOf } from "../../../data/sources/key-history.ts";
 import { foldersTo } from "../../../model/kv/paths.ts";
-import { useLive } from "../../../parts/hooks/use-live.ts";
+import { DeletedBanner } from "../../../parts/deleted-banner.tsx";
 import { useText, useUi } from "../../../parts/ui.ts";
+import { renderMoment } from "../../../text/age.ts";
+import { useWithdrawn } from "../use-withdrawn.ts";
 import { text } from "./text.ts";
 
 export function MissingKey({ name }: { readonly name: string }): JSX.Element {
@@ -46,20 +48,34 @@ export function MissingKey({ name }: { readonly name: string }): JSX.Element {
   );
 }
 
-/** Calls `onPurged` once the history has no trace of a deleted key. */
-export function PurgeWatch({
-  name,
-  onPurged,
+/** Shows `children`, the last state of a key that was deleted while open, only as long as a rule keeps its value. */
+export function DeletedKey({
+  pair,
+  atMs,
+  children,
 }: {
-  readonly name: string;
-  readonly onPurged: () => void;
-}): null {
-  const history = useLive(versionsOf(name)).value.value;
-  const isPurged = history?.found.length === 0 && history.recording !== "unsupported";
-  useEffect(() => {
-    if (isPurged) onPurged();
-  }, [isPurged]);
-  return null;
+  readonly pair: KvPair;
+  readonly atMs: number;
+  readonly children: ComponentChildren;
+}): JSX.Element | null {
+  const words = useText(text);
+  const { nowMs, language } = useUi();
+  const isWithdrawn = useWithdrawn(pair);
+  if (isWithdrawn === undefined) return null;
+
+  return isWithdrawn ? (
+    <>
+      <p class="banner" role="status">
+        {words.removedAt(renderMoment(atMs, { nowMs: nowMs.value, language: language.value }))}
+      </p>
+      <MissingKey name={pair.Key} />
+    </>
+  ) : (
+    <>
+      <DeletedBanner atMs={atMs} />
+      {children}
+    </>
+  );
 }
 
 /** Returns the deepest non-empty ancestor folder of a key. */

@@ -103,6 +103,22 @@ export const rows: readonly UiRow[] = [
     races: [whenChanged(change)],
   },
   {
+    writer: "deletionRestore",
+    title: "of a folder",
+    seed: async (context) => {
+      await seed(context);
+      await context.callEverywhere(`DELETE /v1/kv/${context.name}/?recurse`);
+    },
+    path: ({ name }) => `kv/${name}/?view=deleted`,
+    prepare: async (page) => {
+      await button(page, "Restore last deletion…").click();
+      await page.getByText("Restores 2 of the 2 keys").waitFor();
+    },
+    scopeLabel,
+    changes: inFolder({ a: { created: { Value: "second", Flags: 7 } }, "old/a": expiring }),
+    races: [],
+  },
+  {
     writer: "valueKeeping",
     title: "for a folder",
     seed: async (context) => {
