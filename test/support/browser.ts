@@ -175,8 +175,9 @@ export async function logIn(page: Page, token: string, { isPersistent = false } 
   await account.waitFor();
 }
 
-/** Logs out, and waits for the reload that follows. */
-export async function logOut(page: Page): Promise<void> {
+/** Logs out, and waits for the reload that follows. With `hasDrafts`, it agrees to discard them. */
+export async function logOut(page: Page, { hasDrafts = false } = {}): Promise<void> {
+  if (hasDrafts) page.once("dialog", (question) => void question.accept());
   await page.getByText("Logged in", { exact: true }).click();
   await page.getByRole("button", { name: "Log out" }).click();
   await page.getByRole("link", { name: "Log in", exact: true }).waitFor();

@@ -30,24 +30,46 @@ test("a token is scoped to the tab unless the user stays logged in", () => {
   expect([load(first).token.value, load().token.value]).toEqual(["", ""]);
 });
 
-test.each([forTab, forBrowser])("a logout reaches the tabs that share the login: %j", (options) => {
+test.each([forTab, forBrowser])("a logout reaches every tab, however it logged in: %j", (options) => {
   const load = openBrowser();
-  const [first, separate] = [openStore(), openStore()];
-  load(separate).logIn("other", forTab);
+  const [first, second, anonymous] = [openStore(), openStore(), load()];
+  const separate = load(second);
+  separate.logIn("other", forTab);
   load(first).logIn("a", options);
   const running = load(openStore(first));
   const discarded = openStore({ ...first, "proconsul-draft dc1 key": "secret", foreign: "kept" });
 
-  // A replaced token continues the session.
   load(first).logIn("b", options);
   expect(running.isEnded()).toBe(false);
   load(first).logOut();
 
-  expect([running.isEnded(), load(discarded).token.value]).toEqual([true, ""]);
+  expect([running, separate, anonymous].map((tab) => tab.isEnded())).toEqual([true, true, false]);
+  expect([load(discarded).token.value, load(second).token.value]).toEqual(["", ""]);
   expect([Object.keys(first), Object.keys(discarded)]).toEqual([[], ["foreign"]]);
-  expect(load(separate).token.value).toBe("other");
   load(first).logIn("a", options);
-  expect(load(first).token.value).toBe("a");
+  expect([load(first).token.value, load(first).isEnded()]).toEqual(["a", false]);
+});
+
+test("a logout leaves only the tokens that the UI obtained to be revoked, and shares no secret", () => {
+  const browser = openStore();
+  const load = openBrowser(browser);
+  const discarded = openStore();
+  const [pasted, issued, own] = [load(), load(), load()];
+  pasted.logIn("secret-pasted", forTab);
+  issued.logIn("secret-issued", { ...forTab, isIssued: true });
+  load(discarded).logIn("secret-discarded", { ...forTab, isIssued: true });
+  own.logIn("secret-own", forTab);
+  load().logIn("secret-persistent", { ...forBrowser, isIssued: true });
+
+  own.logOut();
+  for (const tab of [pasted, issued]) tab.clearTab();
+
+  expect([pasted, issued, load(discarded), own, own].map((tab) => tab.takeAbandoned())).toEqual([
+    [],
+    ...["issued", "discarded", "persistent"].map((name) => [{ token: `secret-${name}`, datacenter: "dc2" }]),
+    [],
+  ]);
+  expect(JSON.stringify(browser)).not.toContain("secret");
 });
 
 test("a logout also ends the login that a reload would resume", () => {
@@ -60,9 +82,9 @@ test("a logout also ends the login that a reload would resume", () => {
 });
 
 test("tabs share a token that an earlier release stored", () => {
-  const load = openBrowser(openStore({ "proconsul-token": "a" }));
+  const load = openBrowser(openStore({ "proconsul-token": "a", "proconsul-logout": "1" }));
   const [first, second] = [load(), load()];
-  expect(second.token.value).toBe("a");
+  expect([second.token.value, second.isEnded()]).toEqual(["a", false]);
   first.logOut();
   expect(second.isEnded()).toBe(true);
 });

@@ -18,15 +18,21 @@ export function isTokenRejection(problem: Problem | undefined): boolean {
 
 const tokenKey = "proconsul-token";
 const sessionKey = "proconsul-session";
-/** IDs of the latest sessions that a logout ended. A tab that was not running then learns of it here. */
-const endedKey = "proconsul-logouts";
-const endedMax = 100;
+/** Random ID of the latest logout. A tab that was not running then learns of it here. */
+const logoutKey = "proconsul-logout";
 
-/** Lasts from a login to its logout, also if the token is replaced. Tabs that share a login have the same one. */
+/** Describes a login. */
 interface Session {
-  readonly id: number;
   /** The datacenter that accepted the token, which may be unknown in others. */
-  readonly datacenter?: string;
+  readonly datacenter?: string | undefined;
+  /** True if the UI obtained the token by single sign-on, so that nothing else uses it. */
+  readonly isIssued?: boolean | undefined;
+  /** The latest logout before the login. Any other one ends it. */
+  readonly logoutId?: string | undefined;
+}
+
+export interface Credential extends Pick<Session, "datacenter"> {
+  readonly token: string;
 }
 
 export class TokenStore {
@@ -35,6 +41,7 @@ export class TokenStore {
   readonly #token = signal("");
   readonly #tab: () => TextStore;
   readonly #browser: () => TextStore;
+  readonly #abandoned: Credential[] = [];
   #session: Session | undefined;
 
   /** Takes accessors, because some browsers throw on access to the storage objects. */
@@ -49,36 +56,39 @@ export class TokenStore {
     return this.#session?.datacenter;
   }
 
-  /** Reports whether another tab has logged out of this tab's session. */
+  /** Reports whether another tab has logged out since this tab's login. */
   isEnded(): boolean {
-    return this.#endedIds().includes(this.#session?.id ?? -1);
+    const logoutId = this.#logoutId();
+    return this.#session !== undefined && logoutId !== undefined && logoutId !== this.#session.logoutId;
   }
 
   /** Logs in. With `isPersistent`, the login outlives the tab. */
-  logIn(token: string, options: { readonly isPersistent: boolean; readonly datacenter: string }): void {
-    this.#session = { id: this.#session?.id ?? Math.random(), datacenter: options.datacenter };
+  logIn(token: string, options: Omit<Session, "logoutId"> & { readonly isPersistent: boolean }): void {
+    const { datacenter, isIssued, isPersistent } = options;
+    this.#session = { datacenter, isIssued, logoutId: this.#logoutId() };
     this.#token.value = token;
     ignoringStorageErrors(() => {
       this.#tab().removeItem(tokenKey);
       this.#clearBrowser();
-      const store = options.isPersistent ? this.#browser() : this.#tab();
+      const store = isPersistent ? this.#browser() : this.#tab();
       store.setItem(tokenKey, token);
       this.#storeSession(store);
     });
   }
 
-  /** Ends this tab's session, and the one that a reload would resume. */
+  /** Ends the login of every tab, and the one that a new tab would resume. */
   logOut(): void {
     ignoringStorageErrors(() => {
-      const ids = [this.#session, sessionIn(this.#browser())].flatMap((one) => one?.id ?? []);
+      this.#abandon(this.#browser().getItem(tokenKey), sessionIn(this.#browser()));
       this.#clearBrowser();
-      this.#browser().setItem(endedKey, JSON.stringify([...ids, ...this.#endedIds()].slice(0, endedMax)));
+      this.#browser().setItem(logoutKey, String(Math.random()));
     });
     this.clearTab();
   }
 
   /** Removes the token, the drafts and all else that the UI has stored for this tab. */
   clearTab(): void {
+    this.#abandon(this.#token.peek(), this.#session);
     this.#session = undefined;
     this.forget();
     ignoringStorageErrors(() => {
@@ -87,20 +97,32 @@ export class TokenStore {
     });
   }
 
+  /** Returns, once, the tokens that the UI obtained itself and that a logout has removed. The caller revokes them. */
+  takeAbandoned(): readonly Credential[] {
+    return this.#abandoned.splice(0);
+  }
+
   /** Drops the token from memory only. */
   forget(): void {
     this.#token.value = "";
   }
 
+  #abandon(token: string | null, session: Session | undefined): void {
+    if (token && session?.isIssued === true) this.#abandoned.push({ token, datacenter: session.datacenter });
+  }
+
   #load(): void {
     this.#session = sessionIn(this.#tab());
-    if (this.isEnded()) this.clearTab();
+    if (this.isEnded()) {
+      this.#abandon(this.#tab().getItem(tokenKey), this.#session);
+      this.clearTab();
+    }
 
     const store = [this.#tab(), this.#browser()].find((one) => one.getItem(tokenKey) !== null);
     if (store === undefined) return;
     this.#token.value = store.getItem(tokenKey) ?? "";
-    // Earlier releases stored only the token.
-    this.#session = sessionIn(store) ?? { id: Math.random() };
+    // No logout has removed this token. Earlier releases stored it without the logout's ID.
+    this.#session = { ...sessionIn(store), logoutId: this.#logoutId() };
     this.#storeSession(store);
   }
 
@@ -113,8 +135,8 @@ export class TokenStore {
     for (const key of [tokenKey, sessionKey]) this.#browser().removeItem(key);
   }
 
-  #endedIds(): readonly number[] {
-    return JSON.parse(ignoringStorageErrors(() => this.#browser().getItem(endedKey)) ?? "[]") as number[];
+  #logoutId(): string | undefined {
+    return ignoringStorageErrors(() => this.#browser().getItem(logoutKey)) ?? undefined;
   }
 }
 
@@ -123,7 +145,7 @@ function sessionIn(store: TextStore): Session | undefined {
 }
 
 /** Ignores storage errors caused by browser settings or a full quota. */
-function ignoringStorageErrors<T>(use: () => T): T | undefined {
+export function ignoringStorageErrors<T>(use: () => T): T | undefined {
   try {
     return use();
   } catch (error) {

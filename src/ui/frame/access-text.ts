@@ -4,6 +4,7 @@ export const text = messages({
   en: {
     logIn: "Log in",
     logOut: "Log out",
+    discardDrafts: "Log out in all tabs, and discard their unsaved changes?",
     loggedIn: "Logged in",
     title: "Log in to Proconsul",
     why: "This cluster uses access control (ACL). Paste the SecretID of your token.",
@@ -33,6 +34,7 @@ export const text = messages({
   zh: {
     logIn: "登录",
     logOut: "退出登录",
+    discardDrafts: "在所有标签页退出登录，并放弃其中未保存的更改？",
     loggedIn: "已登录",
     title: "登录 Proconsul",
     why: "此集群启用了访问控制（ACL）。请粘贴令牌的 SecretID。",

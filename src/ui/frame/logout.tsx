@@ -2,6 +2,7 @@
  * Ends a login. The page first drops what it shows and holds, and then reloads, which also stops its requests and
  * frees its memory.
  */
+import { effect } from "@preact/signals";
 import { render, type JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { logOut } from "../../client/acl/login.ts";
@@ -10,7 +11,7 @@ import { openWebClient } from "../../client/http/web-client.ts";
 import { permissionDenied } from "../../domain/errors/codes.ts";
 import { hasCode } from "../../domain/errors/match.ts";
 import type { Login } from "../data/sources/login.ts";
-import { isTokenRejection } from "../data/token.ts";
+import { ignoringStorageErrors, isTokenRejection, type Credential } from "../data/token.ts";
 import { reloadWhenServed } from "../parts/lazy.ts";
 import { usePageStyle } from "../parts/page-style.ts";
 import type { Ui } from "../parts/ui.ts";
@@ -20,56 +21,90 @@ import { text } from "./access-text.ts";
 
 const revocationTimeoutMs = 15_000;
 
+/** A tab with a login sets such an entry of localStorage while it has unsaved input. It holds no data. */
+const unsavedPrefix = "proconsul-unsaved ";
+
 /** `self` describes the token: null if the agent cannot, and undefined if it has not answered. */
 export function endLogin(ui: Ui, self: Login | null | undefined): void {
-  const { token, datacenter } = ui.access;
+  const { access, drafts, language } = ui;
+  const hasDrafts =
+    drafts.hasAny.peek() || Object.keys(localStorage).some((key) => key.startsWith(unsavedPrefix));
+  if (hasDrafts && !confirm(text[language.peek()].discardDrafts)) return;
+
   // Only tokens from an auth method are revoked. Others may be in use elsewhere.
+  const own = { token: access.token.peek(), datacenter: access.datacenter };
   const isOrdinary = self === null || self?.AuthMethod === "";
-  const revocation = isOrdinary ? undefined : revoke(token.peek(), datacenter);
-  closePage(ui);
-  ui.access.logOut();
+  closePage(ui, () => access.logOut());
   // The chosen syntaxes are stored by the names of folders.
   for (const key of Object.keys(localStorage)) {
-    if (key.startsWith("proconsul-syntax ")) localStorage.removeItem(key);
+    if (key.startsWith("proconsul-syntax ") || key.startsWith(unsavedPrefix)) localStorage.removeItem(key);
   }
-  render(<LoggedOut ui={ui} revocation={revocation} accessor={self?.AccessorID} />, document.body);
+
+  const others = access.takeAbandoned().filter(({ token }) => token !== own.token);
+  const revocation = revokeAll(isOrdinary ? others : [own, ...others]);
+  const accessor = others.length === 0 ? self?.AccessorID : undefined;
+  render(<LoggedOut ui={ui} revocation={revocation} accessor={accessor} />, document.body);
 }
 
 /** Follows the logouts of other tabs, and empties the page before the browser keeps it for Back. */
 export function watchLogin(ui: Ui): () => void {
+  const { access, language, notices } = ui;
   const follow = (): void => {
-    if (!ui.access.isEnded()) return;
-    closePage(ui);
-    ui.access.clearTab();
-    render(<LoggedOut ui={ui} />, document.body);
+    if (!access.isEnded()) return;
+    closePage(ui, () => access.clearTab());
+    render(<LoggedOut ui={ui} revocation={revokeAll(access.takeAbandoned())} />, document.body);
   };
   const suspend = ({ persisted }: PageTransitionEvent): void => {
     if (!persisted) return;
-    closePage(ui);
+    closePage(ui, () => access.forget());
     addEventListener("pageshow", () => location.reload());
   };
 
+  // The logout may have happened while this tab was not running.
+  void revokeAll(access.takeAbandoned()).then((problem) => {
+    if (problem !== undefined) notices.fail(text[language.peek()].notRevoked);
+  });
+
   const watching = new AbortController();
+  announceDrafts(ui, watching.signal);
   addEventListener("storage", follow, { signal: watching.signal });
   addEventListener("pagehide", suspend, { signal: watching.signal });
   follow();
   return () => watching.abort();
 }
 
-function closePage({ access, dialogs, drafts, live, notices }: Ui): void {
+/** Lets a logout in another tab know of this tab's drafts, even while the browser has frozen this one. */
+function announceDrafts({ access, drafts }: Ui, signal: AbortSignal): void {
+  const key = `${unsavedPrefix}${Math.random()}`;
+  const stop = effect(() => {
+    if (access.token.value === "" || !drafts.hasAny.value) return undefined;
+    ignoringStorageErrors(() => localStorage.setItem(key, ""));
+    return () => localStorage.removeItem(key);
+  });
+  addEventListener("pagehide", stop, { signal });
+  signal.addEventListener("abort", stop);
+}
+
+/** `dropToken` runs once the editors have closed, since they store their drafts then. */
+function closePage({ dialogs, drafts, live, notices }: Ui, dropToken: () => void): void {
   render(null, document.body);
   dialogs.close();
   drafts.discardAll();
   // An offer to undo holds the deleted values.
   for (const { id } of notices.shown.peek()) notices.dismiss(id);
   // A change of the token empties the sources and their cache.
-  access.forget();
+  dropToken();
   live.close();
   document.title = "Proconsul";
 }
 
+/** Resolves with the first problem. */
+async function revokeAll(credentials: readonly Credential[]): Promise<Problem | undefined> {
+  return (await Promise.all(credentials.map(revoke))).find((problem) => problem !== undefined);
+}
+
 /** Resolves with the problem if the token may still be valid because of it. */
-async function revoke(token: string, datacenter: string | undefined): Promise<Problem | undefined> {
+async function revoke({ token, datacenter }: Credential): Promise<Problem | undefined> {
   const signal = AbortSignal.timeout(revocationTimeoutMs);
   try {
     await logOut(openWebClient({ address: location.origin, token, datacenter }), { signal });
@@ -90,7 +125,7 @@ function LoggedOut({
   accessor,
 }: {
   readonly ui: Ui;
-  readonly revocation?: Promise<Problem | undefined> | undefined;
+  readonly revocation: Promise<Problem | undefined>;
   readonly accessor?: string | undefined;
 }): JSX.Element {
   usePageStyle(style);
@@ -100,7 +135,7 @@ function LoggedOut({
     setProblem(found);
     if (found === undefined) reloadWhenServed();
   };
-  useEffect(() => void Promise.resolve(revocation).then(settle), []);
+  useEffect(() => void revocation.then(settle), []);
 
   return (
     <main class="card login is-page">

@@ -54,7 +54,7 @@ describeInBrowser("a logout", () => {
       if (persisted) localStorage.restored = document.body.innerText;
     })`);
     await page.goto(`${ui}/nodes`);
-    await logOut(page);
+    await logOut(page, { hasDrafts: true });
 
     // Playwright does not follow a restored page until it has reloaded.
     await page.evaluate("history.back()");
@@ -69,25 +69,39 @@ describeInBrowser("a logout", () => {
     expect(await read("JSON.stringify(sessionStorage)")).not.toMatch(/draft|token/u);
   });
 
-  test("reaches the tabs that share the login, removes their drafts, and spares a separate login", async () => {
+  test("reaches every tab, however it logged in, and asks first if another one has a draft", async () => {
     const { page: separate } = await openPageInNewContext(keyUrl);
-    await logIn(separate, (await root.withNewToken({ Policies: [{ Name: "global-management" }] })).token);
+    const pasted = await root.withNewToken({ Policies: [{ Name: "global-management" }] });
+    await logIn(separate, pasted.token);
     const { page: first, problems } = await openPageBeside(separate, keyUrl);
     await logIn(first, managementToken, { isPersistent: true });
     const { page: second } = await openPageBeside(first, keyUrl);
-    for (const page of [first, second]) await typeDraft(page, "unsaved");
-    await until("the draft is stored", async () => (await storageOf(second)).includes("unsaved"));
+    await typeDraft(second, "unsaved");
+    await until("the first tab knows of the draft", async () =>
+      (await storageOf(first)).includes("proconsul-unsaved"),
+    );
+    expect(await first.evaluate("JSON.stringify(localStorage)")).not.toContain(pasted.token);
+
+    const account = first.getByText("Logged in", { exact: true });
+    const asked = first.waitForEvent("dialog").then(async (question) => {
+      await question.dismiss();
+      return question.message();
+    });
+    await account.click();
+    await first.getByRole("button", { name: "Log out" }).click();
+    expect(await asked).toContain("discard their unsaved changes?");
+    expect(await storageOf(first)).toContain(managementToken);
+    await account.click();
 
     await first.evaluate(`localStorage["proconsul-syntax payroll/"] = "json"`);
-    await logOut(first);
+    await logOut(first, { hasDrafts: true });
 
-    await loggedOut(second);
-    for (const page of [first, second]) {
+    for (const page of [first, second, separate]) {
+      await loggedOut(page);
       await page.getByText("You are not logged in.").waitFor();
-      expect(await storageOf(page)).not.toMatch(/draft|token|payroll/u);
+      expect(await storageOf(page)).not.toMatch(/draft|token|payroll|unsaved/u);
     }
-    await separate.reload();
-    await separate.getByText("confidential").waitFor();
+    expect(await pasted.send("GET acl/token/self")).toStartWith("200 ");
     expect(problems).toEqual([]);
   });
 

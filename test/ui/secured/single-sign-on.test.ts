@@ -129,6 +129,19 @@ describeInBrowser("single sign-on", () => {
     expect(await tokens()).toEqual([]);
   });
 
+  test("a logout in another tab ends it, and revokes its token", async () => {
+    provider.claims = { team: "web" };
+    const { page } = await openPage(`${ui}/dc1/services`);
+    await choose(page, "staff");
+    await servicesShown(page);
+    const token = await page.evaluate<string>(`sessionStorage["proconsul-token"]`);
+
+    await logOut((await openPage(`${ui}/dc1/more`, { token: managementToken })).page);
+
+    await page.getByRole("link", { name: "Log in", exact: true }).waitFor();
+    await new ApiCaller({ httpUrl: new URL(ui).origin }, token).until("GET acl/token/self", /^403 /u);
+  });
+
   test("is offered after the token has ended", async () => {
     provider.claims = { team: "web" };
     const { AccessorID, SecretID = "" } = await root.json("PUT acl/token", {

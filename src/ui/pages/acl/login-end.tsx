@@ -48,7 +48,7 @@ export function Page(): JSX.Element {
     if (refusal !== null) return words.refused(refusal);
 
     try {
-      access.logIn(await finishLogin(login, brought), login);
+      access.logIn(await finishLogin(login, brought), { ...login, isIssued: true });
       return "";
     } catch (error) {
       const problem = problemOf(error);
