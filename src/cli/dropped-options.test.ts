@@ -15,7 +15,7 @@ test.each([
   ["maint -enable -reason=kernel - service -rc1", "/v1/agent/maintenance"],
   ["maint -enable -- -service=web", "/v1/agent/maintenance"],
   ["maint -enable -- false", "/v1/agent/maintenance"],
-  ["maint -enable now -- -service=web", "/v1/agent/maintenance"],
+  ["maint -enable -reason=right now -- -service=web", "/v1/agent/maintenance"],
   ["kv put args -token=a", "/v1/kv/args"],
   ["kv put -- -cas -flags=1", "/v1/kv/-cas"],
   ["kv delete -recurse false", "/v1/kv/false"],
@@ -70,6 +70,11 @@ test.each([
   expect(stderr).toStartWith(refusal);
   expect(stderr).toContain(hint);
   expect(stderr).not.toContain("s3cret");
+});
+
+test.each(["-enable", "-disable"])("maint %s api does not select the whole node", async (flag) => {
+  const { exit, sent, stderr } = await runFake(["maint", flag, "api"], agent);
+  expect([exit, sent, stderr]).toEqual([1, [], expect.stringContaining("-service=ID")]);
 });
 
 test("every command that writes refuses its options after a word, unless they are data", async () => {

@@ -230,7 +230,7 @@ describe("an instance", () => {
     });
     expect(await explain("db.service.team.ns.consul", ["unhealthy"])).toContain(
       "Cause: A failing check excludes db on ext. Check c: disk  [2J full\n" +
-        "Next:  Repair the instance. See since when it fails: proconsul health history -datacenter=dc1 -namespace=team -service=db\n",
+        "Next:  Repair the instance. See all its checks: proconsul health service -datacenter=dc1 -namespace=team db\n",
     );
   });
 

@@ -59,6 +59,14 @@ async function noteDrains(
   }
 }
 
+/** A word that continues no reason and is no switch's value may name a service. Ignoring it would select the node. */
+function refuseServiceWord([word = ""]: readonly string[]): void {
+  if (word === "" || word.startsWith("-") || /^(?:true|false)$/iu.test(word)) return;
+  throw new CommandFailure(
+    "Error: this command takes only options, so nothing was changed. Select a service with -service=ID.",
+  );
+}
+
 export const maintCommand = defineCommand({
   usage: "maint [options]",
   writes: "cluster",
@@ -94,6 +102,7 @@ mode. A drain is separate: "services drain" works through any agent, and only "s
     if (isJson && (enable || disable)) {
       throw new CommandFailure("Cannot specify -format=json with -enable or -disable");
     }
+    if ((enable || disable) && reason === "" && service === "") refuseServiceWord(context.args);
 
     const client = await connect(context);
     if (!enable && !disable) {

@@ -109,8 +109,8 @@ export const authMethodCreateCommand = defineCommand({
         -kubernetes-host=https://10.0.0.5:6443 -kubernetes-ca-cert=@ca.crt \\
         -kubernetes-service-account-jwt="$JWT"
 
-Binding rules determine the permissions of its logins. If the method exists, the command fails unless its flags
-repeat or change all that is set.`,
+Binding rules determine the permissions of its logins. If the method exists, the command replaces it, but fails
+if that would remove a setting.`,
   flags: {
     ...authMethodFlags,
     ...namespaceRuleFlags,

@@ -153,7 +153,7 @@ export const namespaceCreateCommand = defineCommand({
 
     $ {program} namespace create -name=shop -description="Team Shop" -max-keys=10000
 
-If it exists, the command fails unless its flags repeat or change all that is set.`,
+If it exists, the command replaces its definition, but fails if that would remove a setting.`,
   flags: fieldFlags,
   run: async (context) => {
     const { flags } = context;
@@ -172,10 +172,10 @@ If it exists, the command fails unless its flags repeat or change all that is se
     const stored = await write(client, row);
     printNamespace(context, stored, flags["show-meta"]);
     if (before === undefined && stored.CreateIndex === stored.ModifyIndex) return 0;
-    context.err(`Warning: namespace ${stored.Name} existed, and its definition was replaced.`);
-    for (const line of diffValues(definitionOf(before ?? stored), definitionOf(stored))) {
-      context.err(context.inline(line));
-    }
+    const changes = diffValues(definitionOf(before ?? stored), definitionOf(stored));
+    const outcome = before !== undefined && changes.length === 0 ? "is unchanged" : "was replaced";
+    context.err(`Warning: namespace ${stored.Name} existed, and its definition ${outcome}.`);
+    for (const line of changes) context.err(context.inline(line));
     return 0;
   },
 });

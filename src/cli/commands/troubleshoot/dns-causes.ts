@@ -66,7 +66,7 @@ const wordings: Readonly<Record<Exclude<DnsCauseKind, "not-found">, Wording>> = 
   ],
   unhealthy: ({ scopedCommand }, cause) => [
     `A failing check excludes ${instances(cause)}. Check ${cause.CheckID}${detail(cause)}`,
-    `Repair the instance. See since when it fails: ${scopedCommand("health history", `-service=${cause.Service}`)}`,
+    `Repair the instance. See all its checks: ${scopedCommand("health service", cause.Service)}`,
   ],
   maintenance: ({ scopedCommand }, cause) => [
     `Maintenance mode excludes ${instances(cause)}${detail(cause)}`,
