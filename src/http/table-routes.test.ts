@@ -147,7 +147,7 @@ async function parametersReadBy({ path, method, operation }: Entry): Promise<Rea
       job: untimedSlicer(),
       warnOnce: () => undefined,
       openWrite: () => undefined,
-      announceWrite: () => new DisposableStack(),
+      announceWrite: () => Object.assign(new DisposableStack(), { stopRecording: () => undefined }),
       endWrite: () => undefined,
       bodyParts: () => byteStream([], 0),
       method,

@@ -54,35 +54,48 @@ async function handle(
     context.rpc.call(kvsApplyBatch, { ...common, Ops }).catch((error: unknown) => {
       throw httpErrorOf(batchRefusals, error);
     });
+  const checkAndSend = async (ops: readonly KVBatchOp[]): Promise<KVBatchResponse> => {
+    await refuseClimbingKeys(request, ops);
+    return send(ops);
+  };
   const parse = async (body: Uint8Array): Promise<readonly KVBatchOp[]> =>
     context.slicer.run(parseBatch(body, context));
-
-  // A small batch names its keys before it waits, so that its caller's later writes to them can wait for it.
-  using _announced = request.announceWrite();
-  const length = Number(request.header("content-length") ?? Infinity);
-  const known = length <= smallRequestBytesMax ? await parse(await request.body(length)) : undefined;
-  if (known !== undefined) request.openWrite(kvsApplyBatch, { ...common, Ops: known });
-
-  // Authorizes the token before a large body is read, and before the batch takes a slot.
-  let reply = await send([]);
-
-  const write = (
-    read: () => Promise<readonly KVBatchOp[]> | readonly KVBatchOp[],
-  ): Promise<KVBatchResponse> => {
+  const open = (Ops: readonly KVBatchOp[]): Promise<void> | undefined =>
+    request.openWrite(kvsApplyBatch, { ...common, Ops })?.turn;
+  const inSlot = <T>(run: () => Promise<T>): Promise<T> => {
     const mustWait = slots.isFull;
-    const parseAndSend = async (): Promise<KVBatchResponse> => {
-      const ops = await read();
-      const checking = refuseClimbingKeys(request, ops);
-      if (checking !== undefined) await checking;
-      // The retries of a client that gives up would otherwise pile up.
-      if (mustWait && request.signal.aborted) throw new AbandonedError();
-      return send(ops);
-    };
-    return slots.run(parseAndSend, { clock, waitMsMax: slotWaitMsMax, error: busyError });
+    // The retries of a client that gives up would otherwise pile up.
+    const start = (): Promise<T> =>
+      mustWait && request.signal.aborted ? Promise.reject(new AbandonedError()) : run();
+    return slots.run(start, { clock, waitMsMax: slotWaitMsMax, error: busyError });
   };
-  if (known === undefined) {
-    reply = await withBody(request, { clock, uploads }, (body) => write(() => parse(body)));
-  } else if (length > 0) reply = await write(() => known);
+
+  const write = async (body: Uint8Array): Promise<KVBatchResponse> => {
+    const first = await inSlot(async () => {
+      const ops = await parse(body);
+      const turn = open(ops);
+      return turn === undefined ? await checkAndSend(ops) : { ops, turn };
+    });
+    if (!("turn" in first)) return first;
+    // The earlier write may be a batch that needs this slot.
+    await first.turn;
+    return inSlot(() => checkAndSend(first.ops));
+  };
+
+  // `send([])` authorizes the token before a large body is read, and before the batch takes a slot.
+  let reply: KVBatchResponse;
+  const length = Number(request.header("content-length") ?? Infinity);
+  if (length <= smallRequestBytesMax) {
+    // A small batch names its keys before it waits, so that its caller's later writes to them can wait for it.
+    const ops = await parse(await request.body(length));
+    await open(ops);
+    reply = await send([]);
+    if (length > 0) reply = await inSlot(() => checkAndSend(ops));
+  } else {
+    using unread = request.announceWrite();
+    await send([]).finally(unread.stopRecording);
+    reply = await withBody(request, { clock, uploads }, write);
+  }
 
   const response = jsonResponse(request, KVBatchResponse.json(reply), indexHeader(reply.Index));
   return reply.Errors === null ? response : { ...response, status: 409 };

@@ -1,12 +1,17 @@
 /**
- * Records the keys that a caller writes while the body of its earlier batch is unread. Those writes cannot wait for the
- * batch, since its keys are unknown. See docs/internals/write-order.md.
+ * Records the keys that a caller writes while its earlier batch waits for authorization. Those writes cannot wait for
+ * the batch, since its body is unread. See docs/internals/write-order.md.
  */
 import type { WriteTarget } from "../../wire/rpc/method.ts";
-import { sharesKey } from "../../wire/rpc/writes/write-targets.ts";
+import { commonTree, sharesKey } from "../../wire/rpc/writes/write-targets.ts";
 
-/** Beyond this many, a batch counts as overtaken. */
-const recordedMax = 4096;
+/** Beyond these, the recorded targets give way to their common prefix. Each tree is compared with all keys of a batch. */
+const recordedMax = { targets: 4096, trees: 8, characters: 256 * 1024 } as const;
+
+export interface Announcement extends Disposable {
+  /** Call when the body is about to be read. Writes that arrive during its upload are concurrent. */
+  readonly stopRecording: () => void;
+}
 
 interface Writer {
   readonly secret: string;
@@ -17,17 +22,23 @@ interface Writer {
 
 interface Unread {
   readonly writer: Writer;
-  /** Holds no reference to a request. `undefined` once there were too many. */
-  later: WriteTarget[] | undefined;
+  isRecording: boolean;
+  /** Holds no reference to a request. */
+  later: WriteTarget[];
+  characters: number;
+  treeCount: number;
 }
 
 export class UnreadWrites {
   readonly #bySender = new Map<object, Unread>();
 
-  /** Records the caller's later writes, until the request opens its own or the result is disposed. */
-  announce(writer: Writer): Disposable {
-    this.#bySender.set(writer.sender, { writer, later: [] });
-    return { [Symbol.dispose]: () => void this.#bySender.delete(writer.sender) };
+  announce(writer: Writer): Announcement {
+    const unread: Unread = { writer, isRecording: true, later: [], characters: 0, treeCount: 0 };
+    this.#bySender.set(writer.sender, unread);
+    return {
+      stopRecording: () => void (unread.isRecording = false),
+      [Symbol.dispose]: () => void this.#bySender.delete(writer.sender),
+    };
   }
 
   /** Records a new write. Returns true if it was announced, and a later write of its caller has one of its keys. */
@@ -37,23 +48,40 @@ export class UnreadWrites {
     for (const unread of this.#bySender.values()) {
       // The remaining ones were announced after this write.
       if (unread === own) break;
-      if (unread.writer.secret === secret && unread.writer.address === address) addLater(unread, targets);
+      const { isRecording, writer } = unread;
+      if (isRecording && writer.secret === secret && writer.address === address) addLater(unread, targets);
     }
     if (own === undefined) return false;
 
     this.#bySender.delete(sender);
-    return own.later?.some((later) => targets.some((target) => sharesKey(target, later))) ?? true;
+    return own.later.some((later) => targets.some((target) => sharesKey(target, later)));
   }
 }
 
 function addLater(unread: Unread, targets: readonly WriteTarget[]): void {
-  const { later } = unread;
-  if (later === undefined) return;
-  for (const { extent, name, effect, keys } of targets) {
+  for (const { extent, name, keys } of targets) {
     if (extent !== "key" && extent !== "tree") continue;
-    for (const one of keys?.() ?? [name]) {
-      if (later.length === recordedMax) return void (unread.later = undefined);
-      later.push({ extent: keys === undefined ? extent : "key", name: one, effect });
-    }
+    const named = keys?.();
+    if (named === undefined || named.size > recordedMax.targets) addOne(unread, extent, name);
+    else for (const key of named) addOne(unread, "key", key);
+  }
+}
+
+function addOne(unread: Unread, extent: WriteTarget["extent"], name: string): void {
+  unread.later.push({ extent, name, effect: "other" });
+  unread.characters += name.length;
+  if (extent === "tree") unread.treeCount += 1;
+
+  const { later, characters, treeCount } = unread;
+  if (
+    later.length > recordedMax.targets ||
+    characters > recordedMax.characters ||
+    treeCount > recordedMax.trees
+  ) {
+    Object.assign(unread, {
+      later: [commonTree(later.map((one) => ({ Key: one.name })))],
+      characters: 0,
+      treeCount: 1,
+    });
   }
 }

@@ -57,7 +57,7 @@ async function send(
     job: untimedSlicer(),
     warnOnce: () => undefined,
     openWrite: () => undefined,
-    announceWrite: () => new DisposableStack(),
+    announceWrite: () => Object.assign(new DisposableStack(), { stopRecording: () => undefined }),
     endWrite: () => undefined,
     bodyParts: () => byteStream([], 0),
     isPretty: false,
