@@ -130,7 +130,7 @@ export class AuditFile {
     await this.#prune(0);
     // A file that cannot be listed, read or written is left alone.
     const newest = await this.#rotated.newest().catch(() => undefined);
-    const bytes = newest && (await wholeLinesSize(newest.path).catch(() => undefined));
+    const bytes = newest && (await wholeLinesSize(newest.path, this.#options.mode).catch(() => undefined));
     if (newest === undefined || bytes === undefined) return this.#rotate();
 
     const { clock } = this.#deps;
@@ -282,9 +282,13 @@ export class AuditFile {
   }
 }
 
-/** Returns the size of a regular file that is empty or ends in a newline. Rejects unless it can be opened. */
-async function wholeLinesSize(path: string): Promise<number | undefined> {
-  if (!(await lstat(path)).isFile()) return undefined;
+/**
+ * Returns the size of a regular file that is empty or ends in a newline, and grants no more than `mode`. Rejects unless
+ * it can be opened.
+ */
+async function wholeLinesSize(path: string, mode: number): Promise<number | undefined> {
+  const found = await lstat(path);
+  if (!found.isFile() || (found.mode & 0o777 & ~mode) !== 0) return undefined;
   await using file = await open(path, constants.O_RDWR | constants.O_APPEND);
   const { size } = await file.stat();
   if (size === 0) return 0;

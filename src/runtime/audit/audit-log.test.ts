@@ -232,6 +232,11 @@ test("a restart continues the newest file until the time in its name is too old"
   expect(counts).toEqual([[1], [2], [3], [4], [4, 1], [4, 2], [2, 1]]);
 });
 
+test("a restart with a stricter mode begins a new file", async () => {
+  const restart = (mode: number) => restarts("mode", { rotateDurationMs: 1000, mode }, new ManualClock())();
+  expect([await restart(0o700), await restart(0o600), await restart(0o700)]).toEqual([[1], [1, 1], [1, 2]]);
+});
+
 test("a restart counts the bytes of the newest file", async () => {
   // Two lines fit.
   const restart = restarts("counted", { rotateBytes: 1000 }, new ManualClock());
