@@ -78,6 +78,29 @@ test(
 );
 
 test(
+  "a restart with a data directory",
+  async () => {
+    const folder = mkdtempSync(join(tmpdir(), "restore-"));
+    using _ = { [Symbol.dispose]: () => rmSync(folder, { recursive: true, force: true }) };
+    const start = () => startAgent(undefined, { extra: ["-datacenter=dc2", `-data-dir=${folder}`] });
+    await using hub = await startAgent();
+    {
+      await using dev = await start();
+      await send(dev, "PUT mirror/restored", { From: [hub.httpUrl], Prefix: "a/" });
+      await send(dev, "PUT snapshot", await (await send(dev, "GET snapshot")).blob());
+      await send(dev, "PUT mirror/later", { From: [hub.httpUrl], Prefix: "b/" });
+      // The agent loads this snapshot at its next start.
+      await (await send(dev, "GET snapshot")).blob();
+    }
+
+    await using restarted = await start();
+    await shows(restarted, "mirror/restored", notDialed);
+    await shows(restarted, "mirror/later", /"State": ?"following"/u);
+  },
+  slowMs,
+);
+
+test(
   "an external CA",
   async () => {
     const seen = { count: 0 };

@@ -46,7 +46,7 @@ test.each([
   const deps = { config, net: systemNet, clock: systemClock, rng: seededRng(1), log: silentLog };
   const federation = must(openGatewayFederation(deps), "the configuration has gateways");
   const store = new StateStore();
-  const restored = new RestoredTargets(store);
+  const restored = new RestoredTargets({ store, log: silentLog, file: undefined });
   const fsm = stateMachine(store);
   const { consensus } = testContext(store, new InstantConsensus(fsm));
   using _following = federateByGateways(federation, { register: () => undefined }, { store, restored });
@@ -54,7 +54,7 @@ test.each([
   const Service = { Address: "192.0.2.1", Port: 443, Meta: { "consul-wan-federation": "1" } };
   const State = FederationState.fromJson({ Datacenter: "dc1", MeshGateways: [{ Node: {}, Service }] }, "");
   await proposeFederationState(consensus, { Op: "upsert", State });
-  if (isOpen) restored.markOpen();
+  if (isOpen) await restored.open();
   fsm.restore(Buffer.concat([...fsm.snapshot()]));
   expect(federation.locator.pick("dc2")).toBe(expected);
 

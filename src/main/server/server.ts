@@ -60,6 +60,7 @@ import { clusterTimeEndpoint, type TimeSync } from "../../server/quorum/time-syn
 import { readIndexEndpoint } from "../../server/freshness/read-index.ts";
 import { runLogCleaner } from "../../server/rollback/log-cleaner.ts";
 import { httpMirrorSources } from "../../client/mirrors/mirror-source.ts";
+import { openPrivateFile } from "../../runtime/data/private-file.ts";
 import { nodeTransports } from "../../runtime/http/transport.ts";
 import { RestoredTargets } from "../../server/snapshot/restored-targets.ts";
 import { loadEndpoint } from "../../server/load/endpoint.ts";
@@ -207,8 +208,7 @@ async function openEngine(
   readonly skipped: SkippedCommands;
   readonly restored: RestoredTargets | undefined;
 }> {
-  // Simulated hosts have no network.
-  const restored = deps.config.devMode && deps.host === undefined ? new RestoredTargets(store) : undefined;
+  const restored = restoredTargetsOf(deps, store);
   const checkpoints = new StateCheckpoints(deps.clock);
   const fsm = stateMachine(store);
   if (deps.host?.pausesAtEachYield === true) fsm.pauseEvery(1);
@@ -233,8 +233,18 @@ async function openEngine(
   const consensus = await openConsensus(deps, { machine, store }, stateMachine);
   await skipped.load(consensus.status().lastSnapshotIndex);
   isOpen = true;
-  restored?.markOpen();
+  await restored?.open();
   return { consensus, checkpoints, skipped, restored };
+}
+
+function restoredTargetsOf(
+  { config, host, log }: ServerDeps,
+  store: StateStore,
+): RestoredTargets | undefined {
+  // Simulated hosts have no network.
+  if (!config.devMode || host !== undefined) return undefined;
+  const file = config.dataDir === undefined ? undefined : openPrivateFile(config.dataDir, "restored-targets");
+  return new RestoredTargets({ store, log: log.named("server"), file });
 }
 
 function mirrorSourcesOf({ host, clock }: ServerDeps): RootContext["mirrorSources"] {

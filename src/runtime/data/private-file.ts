@@ -14,6 +14,7 @@ export function openPrivateFile(
     | "known-servers"
     | "cluster-id"
     | "index-floor"
+    | "restored-targets"
     | "skipped-commands",
 ): PrivateFile {
   const path = join(dataDir, name);
