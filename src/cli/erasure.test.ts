@@ -27,6 +27,7 @@ describe("namespace create", () => {
     ["-default-policy-name=shared -default-policy-name=more -default-role-id=r1", { ACLs }],
     ["", { Quota }],
     ["-max-keys=9 -max-sessions=0", { Quota }],
+    ["-name=default -default-policy-name=shared", { Description: "Builtin Default Namespace" }],
     ["-name=default -description=Builtin_Default_Namespace", { ACLs, Meta: { a: "1" } }],
   ])("%j writes over %j", async (flags, row) => {
     const line = `namespace create -name=shop ${flags}`.trim();

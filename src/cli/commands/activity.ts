@@ -33,7 +33,7 @@ export const activityCommand = defineCommand({
   usage: "activity [options] [WORD...]",
   writes: "nothing",
   about: `Lists what changed, newest first: health, keys, config entries, service instances, drains, weights,
-maintenance, nodes, leaders and, with acl:read, ACLs. An automatic removal has its reason.
+maintenance, nodes, leaders and, with acl:read, ACLs.
 
     $ {program} activity -since=15m
     $ {program} activity -kind=key -kind=config payments

@@ -185,9 +185,16 @@ async function allowConnection(
   // An allow for the gateway would also override the rules of a wildcard source.
   const deciding = old ?? (await orFail(findWildcard(client, names.destination, namespace), explain));
   if (deciding !== undefined && deciding.permissions.length > 0) {
-    out(`Intention already exists for ${pairLabel}`);
+    out(
+      old === undefined
+        ? `No intention was created for ${pairLabel}`
+        : `Intention already exists for ${pairLabel}`,
+    );
     const source = JSON.stringify(deciding.source);
     err(`Warning: the HTTP and JWT rules for the source ${source} stay, and limit the gateway's requests.`);
+    if (old === undefined) {
+      err('To allow more, add the gateway as a source in the "service-intentions" entry.');
+    }
     return;
   }
 

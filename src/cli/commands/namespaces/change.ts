@@ -117,8 +117,9 @@ function lostParts(stored: NamespaceRow, flags: Fields): readonly string[] {
   const limits = new Map(givenLimits(flags));
   const quotas = Object.entries(limits.size === 0 ? {} : (stored.Quota ?? {}));
 
+  const isDescribed = stored.Description !== "" && stored.Description !== defaultNamespaceDescription;
   return [
-    ...(stored.Description !== "" && flags.description === undefined ? ["description"] : []),
+    ...(isDescribed && flags.description === undefined ? ["description"] : []),
     ...links("policy", stored.ACLs?.PolicyDefaults),
     ...links("role", stored.ACLs?.RoleDefaults),
     ...Object.keys(stored.Meta ?? {})
