@@ -132,3 +132,25 @@ test("a plan is checked against all kinds and namespaces, or warns that it is no
     await world.apply(outward, "team", `-dry-run -kind=service-resolver -token=${tenant.SecretID}`),
   ).toContain("the plan is unchecked");
 });
+
+test("roles that each need the other's denial fail in the plan, and apply after the advised commit", async () => {
+  const rules = (granted: string, denied: string): string =>
+    `key_prefix "${granted}/" { policy = "read" }\nkey "${denied}/x" { policy = "deny" }`;
+  const role = (...names: readonly string[]): object => ({
+    Description: "a",
+    Policies: names.map((Name) => ({ Name })),
+  });
+  const policies = { "policies/pa.hcl": rules("a", "b"), "policies/pb.hcl": rules("b", "a") };
+  await world.apply({ ...policies, "roles/ra.json": role(), "roles/rb.json": role() }, "knot");
+  await world.call("PUT acl/token", { Roles: [{ Name: "ra" }, { Name: "rb" }] });
+
+  const linked = { ...policies, "roles/ra.json": role("pa"), "roles/rb.json": role("pb") };
+  expect(await world.sync(linked, "knot", "-dry-run")).toEqual({
+    exit: 1,
+    text: expect.stringMatching(
+      /acl-role ra \(roles\/ra.json\): it would give the token \S+ key:read on "a\/x"[^]*First merge/u,
+    ),
+  });
+  await world.apply({ ...linked, "policies/pa.hcl": 'key "b/x" { policy = "deny" }' }, "knot");
+  await world.apply(linked, "knot");
+});

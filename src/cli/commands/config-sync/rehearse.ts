@@ -110,7 +110,7 @@ const advice: Readonly<Record<Obstacle["type"], string>> = {
   refusal:
     "Servers refuse these in any order. Fix the files, or drop the reference between them in an earlier commit",
   access:
-    "Neither the cluster nor the files grant that. First merge a commit that only removes grants and adds denials",
+    "Neither the cluster nor the files grant that. First merge the files with these permissions taken out of their policies, and then put them back",
   lockout: "To remove acl:write from this token, use another token",
 };
 
