@@ -86,7 +86,7 @@ test("rows survive a snapshot and can be updated afterwards", () => {
   const after = new Applied();
   after.fsm.restore(Uint8Array.from(Buffer.concat([...before.fsm.snapshot()])));
   const ending = (): readonly string[] =>
-    [...tokensByExpiry(after.store, false)].map(({ AccessorID }) => AccessorID);
+    [...tokensByExpiry(after.store, false)].map((token) => token.get("AccessorID"));
   expect(ending()).toEqual(["c", "a"]);
   after.put(18, deletion, deletion.make({ TokenIDs: ["a"] }));
   expect(after.tokenIds).toEqual(["c", "b"]);

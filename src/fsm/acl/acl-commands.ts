@@ -131,6 +131,7 @@ function withNames<T extends Named, Group extends string>(
 
 function tokenWithNames(scope: Scope, token: Encoded<AclToken>): Encoded<AclToken> {
   const [policies, roles] = [token.children("Policies", AclLink), token.children("Roles", AclLink)];
+  if (policies.length + roles.length === 0) return token;
   return token.with(
     {},
     {

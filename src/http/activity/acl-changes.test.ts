@@ -312,6 +312,7 @@ test("logins evict no other object's change, no person's token and no other meth
   // These fill the log three times. Further rounds would repeat the last one.
   for (let at = 0; at < 8000; at += 1) {
     log.append({ ...model, ID: String(at) });
+    if (at % 1000 === 0) expect(log.tokenAt(String(at), model.Index)).toBe(log.last);
     bytesMax = Math.max(bytesMax, log.bytes);
   }
   expect(await world.events("kind=acl&search=-pods")).toEqual(before);

@@ -20,6 +20,8 @@ const pauseMs = 1000;
 /** Tokens deleted per batch. */
 const batchMax = 4096;
 
+type Ending = Pick<AclToken, "AccessorID" | "ExpirationTime">;
+
 export interface TokenReaperOptions {
   readonly context: Pick<RootContext, "clock" | "consensus" | "expiryClock" | "store">;
   readonly log: Log;
@@ -76,9 +78,10 @@ export class TokenReaper {
   }
 
   /** Returns the tokens that expire first. With `nowMs`, only those that have expired. */
-  #ending(isLocal: boolean, max: number, nowMs = Infinity): readonly AclToken[] {
-    const found: AclToken[] = [];
-    for (const token of tokensByExpiry(this.#options.context.store, isLocal)) {
+  #ending(isLocal: boolean, max: number, nowMs = Infinity): readonly Ending[] {
+    const found: Ending[] = [];
+    for (const row of tokensByExpiry(this.#options.context.store, isLocal)) {
+      const token = { AccessorID: row.get("AccessorID"), ExpirationTime: row.get("ExpirationTime") };
       if (!isExpired(token, nowMs)) break;
       found.push(token);
       if (found.length === max) break;

@@ -219,15 +219,15 @@ export function findTokenBySecret(scope: Scope, secret: string): AclToken | unde
 }
 
 /** Yields the local or the global tokens of all namespaces that have an expiration time, earliest first. */
-export function* tokensByExpiry(scope: Scope, isLocal: boolean): Iterable<AclToken> {
+export function* tokensByExpiry(scope: Scope, isLocal: boolean): Iterable<Encoded<AclToken>> {
   const locality = localityOf(isLocal);
   const tenants = tenantTokens.scanIndex(scope, "byExpiry").withPrefix(locality)[Symbol.iterator]();
   let next = tenants.next();
   for (const [key, token] of aclTokens.table.scanIndex(scope.cluster, "byExpiry").withPrefix(locality)) {
     for (; next.done !== true && next.value[0] < key; next = tenants.next()) {
-      yield next.value[1].token.decode();
+      yield next.value[1].token;
     }
-    yield token.decode();
+    yield token;
   }
-  for (; next.done !== true; next = tenants.next()) yield next.value[1].token.decode();
+  for (; next.done !== true; next = tenants.next()) yield next.value[1].token;
 }

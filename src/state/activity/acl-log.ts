@@ -1,7 +1,6 @@
 /** Storage of the changes of ACL objects. See docs/internals/state-machine.md. */
 import type { Grant } from "../../domain/acl-grants.ts";
 import type { SlicedWork } from "../../lib/async/sliced-work.ts";
-import { OrderedMap } from "../../lib/collections/ordered-map.ts";
 import type { AclChange } from "../../wire/structs/activity/records.ts";
 import { Cell } from "../store/cell.ts";
 import { HistoryLog } from "../store/history-log.ts";
@@ -15,7 +14,9 @@ const overheadBytes = 256;
 const grantBytes = 48;
 
 function bytesOfGrants(grants: readonly Grant[] | null): number {
-  return grants?.reduce((sum, { Value, ID }) => sum + grantBytes + 2 * (Value.length + ID.length), 0) ?? 0;
+  let bytes = 0;
+  for (const { Value, ID } of grants ?? []) bytes += grantBytes + 2 * (Value.length + ID.length);
+  return bytes;
 }
 
 export function bytesOfAclChange({ ID, Name, AuthMethod, Added, Removed, Kept }: AclChange): number {
@@ -23,27 +24,32 @@ export function bytesOfAclChange({ ID, Name, AuthMethod, Added, Removed, Kept }:
   return overheadBytes + 2 * (ID.length + Name.length + AuthMethod.length) + grants;
 }
 
-/** Orders the tokens that have had one accessor ID by their creation. */
-function tokenKey(accessorId: string, createIndex: number): string {
-  return `${accessorId.toLowerCase()} ${String(createIndex).padStart(16, "0")}`;
-}
-
 class AclLog extends HistoryLog<AclChange> {
-  /** The last entry of each token that was deleted, or whose end is not recorded. */
-  #tokens = new OrderedMap<AclChange>();
+  /**
+   * The deletions and logins among the first `#indexedLength` entries, by accessor ID. Readers fill it, since its
+   * upkeep would slow each login down. A clone starts without it.
+   */
+  readonly #tokens = new Map<string, AclChange[]>();
+  #indexedLength = 0;
 
   clone(): AclLog {
     const copy = new AclLog();
     this.shareWith(copy);
-    copy.#tokens = this.#tokens.clone();
     return copy;
   }
 
   /** Returns the last entry of the token that had the accessor ID at an index. IDs can be reused. */
   tokenAt(accessorId: string, index: number): AclChange | undefined {
-    const entry = this.#tokens.lastBefore(tokenKey(accessorId, index + 1));
-    if (entry?.ID.toLowerCase() !== accessorId.toLowerCase()) return undefined;
-    return entry.Operation === "login" || index <= entry.Index ? entry : undefined;
+    for (; this.#indexedLength < this.length; this.#indexedLength += 1) {
+      const entry = this.at(this.#indexedLength);
+      if (entry.Operation !== "login" && entry.Operation !== "delete") continue;
+      this.#tokens.getOrInsertComputed(entry.ID.toLowerCase(), () => []).push(entry);
+    }
+
+    const last = this.#tokens
+      .get(accessorId.toLowerCase())
+      ?.findLast(({ CreateIndex }) => CreateIndex <= index);
+    return last?.Operation === "login" || index <= (last?.Index ?? 0) ? last : undefined;
   }
 
   protected get bytesMax(): number {
@@ -54,15 +60,9 @@ class AclLog extends HistoryLog<AclChange> {
     return bytesOfAclChange(entry);
   }
 
-  protected override count(entry: AclChange): void {
-    super.count(entry);
-    const { Kind, Operation, ID, CreateIndex } = entry;
-    const isLast = Operation === "login" || (Operation === "delete" && Kind === "token");
-    if (isLast) this.#tokens.set(tokenKey(ID, CreateIndex), entry);
-  }
-
   override replace(entries: AclChange[]): SlicedWork<void> {
-    this.#tokens = new OrderedMap();
+    this.#tokens.clear();
+    this.#indexedLength = 0;
     return super.replace(entries);
   }
 
