@@ -288,6 +288,9 @@ describe("health timelines", () => {
     expect(await world.read(`health/timelines?until=${world.now}`)).toEqual([
       { Name: "web", Statuses: `${"u".repeat(28)}cp`, RecentChanges: 32 },
     ]);
+    expect(await world.read(`health/timelines?nodes&until=${world.now}`)).toMatchObject([
+      { Name: "a", RecentChanges: 0 },
+    ]);
   });
 });
 

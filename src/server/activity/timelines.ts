@@ -58,10 +58,12 @@ function* summarize(
 
   const ofNodes = new Map<string, CheckTimeline>();
   const ofServices = new Map<string, CheckTimeline>();
-  const visit = (check: CheckTimeline): void =>
-    ByNode || check.ServiceName === ""
-      ? merge(ofNodes, check.Node, check)
-      : merge(ofServices, check.ServiceName, check);
+  const visit = (check: CheckTimeline): void => {
+    if (check.ServiceName === "") merge(ofNodes, check.Node, check);
+    // A flapping service says nothing about its node.
+    else if (ByNode) merge(ofNodes, check.Node, { ...check, recentChanges: 0 });
+    else merge(ofServices, check.ServiceName, check);
+  };
   yield* visitTimelines(scope, { untilMs: Until, isVisible, visit });
 
   for (const [Node, timeline] of ByNode ? [] : ofNodes) {

@@ -66,7 +66,8 @@ export const activityApi = area("Activity", introduction, {
       keys: "none",
       details: `* \`Statuses\` has 30 letters, one for the worst status in each two minutes, oldest first: \`p\`assing, \`w\`arning,
   \`c\`ritical, or \`u\`nknown where the history of a check no longer reaches.
-* \`RecentChanges\` counts the status changes of the most changeable check in the last ten minutes.
+* \`RecentChanges\` counts the status changes of the most changeable check in the last ten minutes. For a node, only
+  its own checks count.
 * A service includes the checks of the nodes that it runs on now. Names without a failure are left out.`,
       query: {
         ...reads,
