@@ -59,7 +59,7 @@ describeInBrowser("access control", () => {
       await rules.fill('key_prefix "app/" { policy = "read" }');
       await page.getByRole("button", { name: "Create" }).click();
       await page.getByRole("heading", { name: "app-reader" }).waitFor();
-      await page.getByText("Not used by any token or role.").waitFor();
+      await page.getByText("Not used by any token, role or binding rule.").waitFor();
 
       await followLink(page, `${agent.httpUrl}/ui/dc1/acls/tokens/create`);
       await page.getByLabel("Description").fill(markup);
@@ -362,9 +362,9 @@ describeInBrowser("access control", () => {
       const { page } = await openPage(`${agent.httpUrl}/ui/dc1/more`);
       await logIn(page, SecretID);
       await followLink(page, `${agent.httpUrl}/ui/dc1/services/consul`);
-      await page.getByText("This token may not see the instances of this service.").waitFor();
+      await page.getByText("Seeing all of it requires service:read and node:read.").waitFor();
       await followLink(page, `${agent.httpUrl}/ui/dc1/kv/app/`);
-      await page.getByText("This folder has no keys that this token may read.").waitFor();
+      await page.getByText("Seeing all of it requires key:read.").waitFor();
     },
     timeoutMs,
   );

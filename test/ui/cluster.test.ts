@@ -12,6 +12,7 @@ import {
 } from "../support/browser.ts";
 import { Cluster, type ClusterAgent } from "../../tools/harness/cluster.ts";
 import { fast, network } from "../../tools/harness/server-cluster.ts";
+import { claimsOfAbsence, sampleUrls, visitAll } from "./routes.ts";
 
 const secret = "f0f0f0f0-1111-4222-8333-444444444444";
 const timeoutMs = 240_000;
@@ -28,6 +29,7 @@ async function logIn(page: Page): Promise<void> {
 describeInBrowser("a cluster of three servers", () => {
   let cluster: Cluster;
   let servers: readonly [ClusterAgent, ClusterAgent, ClusterAgent];
+  let client: ClusterAgent;
   const put = (path: string, body: string): Promise<boolean> =>
     until(`${path} is written`, async () => {
       const { status } = await servers[0].send(path, {
@@ -38,7 +40,7 @@ describeInBrowser("a cluster of three servers", () => {
       return status === 200;
     });
   beforeAll(async () => {
-    cluster = new Cluster(network(3));
+    cluster = new Cluster(network(4));
     const join = ["-server", "-bootstrap-expect=3", `-retry-join=${cluster.network.address(1)}`];
     const start = (host: number): ClusterAgent =>
       cluster.start({
@@ -47,6 +49,8 @@ describeInBrowser("a cluster of three servers", () => {
         args: [...join, ...fast(cluster), "-ui", `-hcl=${config}`, `-hcl=${steady}`],
       });
     servers = [start(1), start(2), start(3)];
+    const args = [`-retry-join=${cluster.network.address(1)}`, ...fast(cluster), "-ui", `-hcl=${config}`];
+    client = cluster.start({ name: "n1", host: 4, args });
     await put("/v1/kv/color", "blue");
     await put("/v1/operator/backup", '{"MaxAge": "24h"}');
   }, timeoutMs);
@@ -84,7 +88,7 @@ describeInBrowser("a cluster of three servers", () => {
       await page.locator(".tile .state-critical", { hasText: "Failure tolerance: 0" }).waitFor();
       await followLink(page, `${servers[0].url}/ui/dc1/sessions`);
       await page.getByRole("link", { name: "Show servers" }).click();
-      await page.getByText("Missing: s3").waitFor();
+      await page.getByText("Unreachable: s3").waitFor();
       await page.getByRole("row", { name: /^s2 .* No, the quorum needs it$/u }).waitFor();
       expect(await accessibilityViolations(page)).toEqual([]);
       expect(problems).toEqual([]);
@@ -102,8 +106,8 @@ describeInBrowser("a cluster of three servers", () => {
       await page.getByRole("heading", { name: "No cluster leader" }).waitFor();
       await page.getByRole("heading", { name: /^Last known: /u }).waitFor();
       await page.getByRole("link", { name: "Show servers" }).click();
-      await page.getByText(/^Missing: s2/u).waitFor();
       await page.getByText(/^Unreachable: s2/u).waitFor();
+      await page.getByText(/^Missing: s2/u).waitFor();
       await page.getByText("Recover from permanent server loss").click();
       expect(JSON.parse(await page.locator(".leaderless pre").innerText())).toEqual([
         { id: expect.any(String), address: `${servers[0].address}:8300`, non_voter: false },
@@ -116,6 +120,31 @@ describeInBrowser("a cluster of three servers", () => {
       await page.getByText("No cluster leader: writes are unavailable.").first().waitFor();
       expect(await page.getByRole("button", { name: "Edit", exact: true }).isDisabled()).toBe(true);
       expect(problems).toEqual([]);
+    },
+    timeoutMs,
+  );
+
+  test(
+    "with two servers down, the table agrees with the diagnosis, and with all down, no page concludes anything",
+    async () => {
+      const { page, problems } = await openPage(`${client.url}/ui/dc1/cluster`, { token: secret });
+      for (const name of ["s2", "s3"]) {
+        await page.getByRole("row", { name: new RegExp(`^${name} unreachable .*Start it`, "u") }).waitFor();
+      }
+      await page.getByText("Recover from permanent server loss").click();
+      await page.locator(".leaderless").getByText("proconsul operator recover inspect DATA-DIR").waitFor();
+
+      await servers[0].end("SIGKILL");
+      await page.getByText("no server responds", { exact: true }).waitFor();
+      await page.getByRole("row", { name: /^s1 unreachable unknown .*Start it$/u }).waitFor();
+
+      const id = "00000000-1111-4222-8333-444444444444";
+      const claims: string[] = [];
+      const urls = sampleUrls(client.url, { token: id, policy: id, role: id, query: id });
+      for await (const url of visitAll(page, urls)) {
+        claims.push(...(await claimsOfAbsence(page)).map((text) => `${text} on ${url}`));
+      }
+      expect([...claims, ...problems]).toEqual([]);
     },
     timeoutMs,
   );

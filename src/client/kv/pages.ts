@@ -9,7 +9,7 @@ import {
   type HttpClient,
   type ReadOptions,
 } from "../http/http-client.ts";
-import type { Page, PageOptions } from "../http/indexed-read.ts";
+import { mayBeFiltered, type Page, type PageOptions } from "../http/indexed-read.ts";
 import { textListField, toList, toRecord } from "../json/shape.ts";
 import { apiRoute } from "../http/route.ts";
 import { pickOf } from "../json/derive.ts";
@@ -66,6 +66,8 @@ export interface KvCount {
   readonly index: string;
   /** True if the agent counted; otherwise it returned all key names, which costs more. */
   readonly isCheap: boolean;
+  /** True if ACLs may have kept keys out of the count. */
+  readonly isFiltered: boolean;
 }
 
 /** Counts keys at any depth. */
@@ -82,9 +84,9 @@ export async function kvCount(
   });
   const body = await readText(reply.body);
   const total = totalOf(reply);
-  const index = reply.indexText ?? "0";
-  if (total !== undefined) return { total, index, isCheap: true };
-  return { total: textListField({ keys: parseExactJson(body) }, "keys").length, index, isCheap: false };
+  const about = { index: reply.indexText ?? "0", isFiltered: mayBeFiltered(client, reply) };
+  if (total !== undefined) return { ...about, total, isCheap: true };
+  return { ...about, total: textListField({ keys: parseExactJson(body) }, "keys").length, isCheap: false };
 }
 
 function totalOf(reply: ApiReply): number | undefined {

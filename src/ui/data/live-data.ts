@@ -88,7 +88,7 @@ class Sources implements LiveData {
     };
     // The key identifies the source, and so the type of its value.
     const { value, freshness } = entry.live.store as ValueStore<T>;
-    return { value, freshness, close };
+    return { value, freshness, needs: source.needs, close };
   }
 
   refreshPolled(): void {

@@ -26,8 +26,16 @@ export interface Freshness {
   readonly retryAtMs: number | undefined;
 }
 
+/** Read permission that a source needs. */
+export interface Need {
+  readonly Resource: string;
+  /** Name of the one object that is read, for which ACLs answer as if it did not exist. "" stands for any name. */
+  readonly Segment?: string;
+}
+
 /** Value that updates itself until closed. */
 export interface Live<T> {
+  readonly needs?: readonly Need[] | undefined;
   /** Last known value, retained while the agent is unreachable; undefined before the first response. */
   readonly value: ReadonlySignal<T | undefined>;
   readonly freshness: ReadonlySignal<Freshness>;
@@ -45,6 +53,8 @@ export interface Source<T> {
    * Identity of the source: equal keys share one subscription. A cached value appears immediately, marked as not live.
    */
   readonly key: string;
+  /** Permissions without which the result is denied or incomplete. Pages name them. */
+  readonly needs?: readonly Need[];
   /** Cache key for the last value; defaults to `key`. */
   readonly memory?: string;
   /** True if the value holds values of keys. It is then neither cached, nor retained while the tab stops reading. */

@@ -9,6 +9,7 @@ import { useLive } from "../parts/hooks/use-live.ts";
 import { Icon } from "../parts/icon.tsx";
 import { useText, useUi } from "../parts/ui.ts";
 import { renderSpan } from "../text/age.ts";
+import { foldNamespace } from "../../domain/namespaces.ts";
 import { text } from "./access-text.ts";
 import { LoginForm } from "./login-form.tsx";
 import { endLogin, watchLogin } from "./logout.tsx";
@@ -101,7 +102,13 @@ function LoggedIn(): JSX.Element {
         {self === undefined ? null : (
           <p>
             {words.who}{" "}
-            <a href={router.href({ page: "accessItem", tab: "tokens", id: self.AccessorID })}>
+            <a
+              href={router.hrefIn(
+                router.address.value.datacenter,
+                { page: "accessItem", tab: "tokens", id: self.AccessorID },
+                foldNamespace(self.Namespace),
+              )}
+            >
               {self.Name || self.Description || self.AccessorID}
             </a>
           </p>

@@ -18,6 +18,7 @@ import { text } from "./text.ts";
 const AccessMenu = lazy(async () => (await import("./access-menu.tsx")).AccessMenu);
 const AccessNotice = lazy(async () => (await import("./access-menu.tsx")).AccessNotice);
 const NamespaceMenu = lazy(async () => (await import("./deferred.ts")).NamespaceMenu);
+const NamespaceGate = lazy(async () => (await import("./namespace-gate.tsx")).NamespaceGate);
 const NoticeList = lazy(async () => (await import("./deferred.ts")).NoticeList);
 const ClusterBanner = lazy(async () => (await import("./deferred.ts")).ClusterBanner);
 const DisconnectedBanner = lazy(async () => (await import("./deferred.ts")).DisconnectedBanner);
@@ -60,7 +61,13 @@ export function Frame(): JSX.Element {
         <ClusterBanner />
         <IncompleteBanner />
         {config.aclsEnabled ? <AccessNotice /> : null}
-        <PageOutlet />
+        {router.namespace === "" ? (
+          <PageOutlet />
+        ) : (
+          <NamespaceGate>
+            <PageOutlet />
+          </NamespaceGate>
+        )}
         <DialogOutlet />
       </main>
       <NoticeList />

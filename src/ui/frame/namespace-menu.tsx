@@ -16,14 +16,14 @@ const text = messages({
     namespace: "Namespace",
     filter: "Filter namespaces",
     all: "Quotas and usage",
-    unknown: "not found",
+    unknown: "not found or hidden",
     deleting: "being deleted",
   },
   zh: {
     namespace: "命名空间",
     filter: "筛选命名空间",
     all: "配额与用量",
-    unknown: "未找到",
+    unknown: "未找到或已隐藏",
     deleting: "正在删除",
   },
 });

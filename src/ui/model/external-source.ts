@@ -1,4 +1,5 @@
 /** Reads from an object's metadata which system registered it. */
+import { markKey } from "../../client/config-sync/mark.ts";
 
 export type Metadata = Readonly<Record<string, unknown>> | undefined;
 
@@ -13,4 +14,10 @@ export function isManagedByKubernetes(meta: Metadata): boolean {
   return (
     externalSourceOf(meta) === "kubernetes" || meta?.["managed-by"] === "consul-k8s-endpoints-controller"
   );
+}
+
+/** Returns the owner that `config sync` has marked an entry with; "" for none. */
+export function ownerOf(meta: Metadata): string {
+  const owner = meta?.[markKey];
+  return typeof owner === "string" ? owner : "";
 }

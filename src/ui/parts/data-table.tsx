@@ -2,7 +2,7 @@
  * Virtualized table. It is one Tab stop with arrow key navigation, and each row has a real link. On narrow screens,
  * rows wrap to two lines.
  */
-import type { ComponentChildren, JSX } from "preact";
+import { isValidElement, type ComponentChildren, type JSX } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { stableRows } from "../model/stable-rows.ts";
 import { messages, renderCount } from "../text/language.ts";
@@ -10,6 +10,8 @@ import { useMemoizedElements } from "./virtual-rows/use-memoized-elements.ts";
 import { useText, useUi } from "./ui.ts";
 import { useVirtualRows } from "./virtual-rows/use-virtual-rows.ts";
 import { useBriefRows } from "./virtual-rows/use-brief-rows.ts";
+import { Absent } from "./absent.tsx";
+import { NothingFound } from "./search-field.tsx";
 
 const text = messages({
   en: {
@@ -42,7 +44,7 @@ export interface DataTableProps<Row> {
   readonly totalCount?: number;
   /** Called when the last row is rendered. */
   readonly onEnd?: () => void;
-  /** Empty state. */
+  /** States that there are no rows, if that is certain. `NothingFound` is always shown. */
   readonly empty: ComponentChildren;
 }
 
@@ -72,7 +74,7 @@ export function DataTable<Row>(props: DataTableProps<Row>): JSX.Element {
   const isBriefAt = useBriefRows(list, drawn, seen.length);
   const move = useArrows({ count: seen.length, active, setActive, show: drawn.show, list });
 
-  if (sorted.length === 0) return <div class="panel">{props.empty}</div>;
+  if (sorted.length === 0) return <EmptyPanel>{props.empty}</EmptyPanel>;
   const template = { "--columns": columns.map(({ width }) => width).join(" ") };
   return (
     <div
@@ -119,6 +121,11 @@ export function DataTable<Row>(props: DataTableProps<Row>): JSX.Element {
       </div>
     </div>
   );
+}
+
+function EmptyPanel({ children }: { readonly children: ComponentChildren }): JSX.Element {
+  const isSearch = isValidElement(children) && children.type === NothingFound;
+  return <div class="panel">{isSearch ? children : <Absent>{children}</Absent>}</div>;
 }
 
 /** One component per row instead of per cell, because scrolling creates many. */

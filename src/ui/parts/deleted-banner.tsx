@@ -3,6 +3,7 @@ import type { JSX } from "preact";
 import { renderMoment } from "../text/age.ts";
 import { messages } from "../text/language.ts";
 import { useText, useUi } from "./ui.ts";
+import { Absent, type AbsentProps } from "./absent.tsx";
 
 const text = messages({
   en: { gone: (moment: string) => `Removed at ${moment}. Showing the last known state.` },
@@ -10,13 +11,18 @@ const text = messages({
 });
 
 /** Renders nothing while the resource exists. */
-export function DeletedBanner({ atMs }: { readonly atMs: number | undefined }): JSX.Element | null {
+export function DeletedBanner({
+  atMs,
+  needs,
+}: Pick<AbsentProps, "needs"> & { readonly atMs: number | undefined }): JSX.Element | null {
   const words = useText(text);
   const { nowMs, language } = useUi();
   if (atMs === undefined) return null;
   return (
-    <p class="banner" role="status">
-      {words.gone(renderMoment(atMs, { nowMs: nowMs.value, language: language.value }))}
-    </p>
+    <div class="banner" role="status">
+      <Absent isObject needs={needs}>
+        {words.gone(renderMoment(atMs, { nowMs: nowMs.value, language: language.value }))}
+      </Absent>
+    </div>
   );
 }

@@ -2,13 +2,15 @@
 import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useLayoutEffect, useState } from "preact/hooks";
 import { problemOf, type Problem } from "../../client/http/problem.ts";
-import type { Live } from "../data/live.ts";
+import type { Live, Need } from "../data/live.ts";
 import { messages, type Language } from "../text/language.ts";
 import { MissingRule } from "./missing-rule.tsx";
 import { useText, useUi } from "./ui.ts";
 import { isTokenRejection } from "../data/token.ts";
 import { cleanServerMessage } from "../text/server-message.ts";
+import { parseMissingPermission } from "../../domain/errors/match.ts";
 import { Age } from "./age.tsx";
+import { Absent, ShownSource, text as absentText } from "./absent.tsx";
 
 const text = messages({
   en: {
@@ -52,37 +54,55 @@ const text = messages({
 /** Delay before the skeleton appears, to avoid flicker. */
 const skeletonDelayMs = 200;
 
-/** Renders `children` with the value, or the loading or error state until there is one. */
-export function Loaded<T>({
-  live,
-  missing,
-  children,
-}: {
+interface LoadedProps<T> {
   readonly live: Live<T>;
-  /** Not-found message. */
+  /** Not-found message. It replaces the value of a resource that is deleted. */
   readonly missing?: ComponentChildren;
+  /** Keeps such a value below the message instead, since its form may hold a draft. */
+  readonly keepsDeleted?: boolean;
   readonly children: (value: T) => ComponentChildren;
-}): JSX.Element {
+}
+
+/** Renders `children` with the value, or the loading or error state until there is one. */
+export function Loaded<T>(props: LoadedProps<T>): JSX.Element {
+  return (
+    <ShownSource.Provider value={props.live}>
+      <ValueOrState {...props} />
+    </ShownSource.Provider>
+  );
+}
+
+function ValueOrState<T>({ live, missing, keepsDeleted = false, children }: LoadedProps<T>): JSX.Element {
   const value = live.value.value;
+  const { needs = [] } = live;
   const { problem, isLive, isFiltered, asOfMs } = live.freshness.value;
   const shared = useUi().live.connection.value.problem;
   useExplained(problem);
 
-  if (value !== undefined) {
-    // The frame reports the problems of the connection, and pages report a deleted resource.
-    const hasStopped = problem !== undefined && problem.kind !== "missing" && shared === undefined;
-    return (
-      <div class={hasStopped ? "is-old is-stopped" : isLive ? "" : "is-old"}>
-        {hasStopped ? <Stopped problem={problem} asOfMs={asOfMs} /> : null}
-        {isFiltered ? <Filtered /> : null}
-        {children(value)}
-      </div>
-    );
+  const notFound = problem?.kind === "missing" && missing !== undefined && (
+    <Absent isObject needs={needs.filter(({ Segment }) => Segment !== undefined)}>
+      {missing}
+    </Absent>
+  );
+  if (notFound && (value === undefined || !keepsDeleted)) return <div class="panel">{notFound}</div>;
+  if (value === undefined) {
+    return problem === undefined ? <Waiting /> : <ProblemPanel problem={problem} needs={needs} />;
   }
 
-  if (problem === undefined) return <Waiting />;
-  if (problem.kind === "missing" && missing !== undefined) return <div class="panel">{missing}</div>;
-  return <ProblemPanel problem={problem} />;
+  // The frame reports the problems of the connection.
+  const hasStopped = problem !== undefined && problem.kind !== "missing" && shared === undefined;
+  return (
+    <div class={hasStopped ? "is-old is-stopped" : isLive ? "" : "is-old"}>
+      {notFound && (
+        <div class="banner" role="status">
+          {notFound}
+        </div>
+      )}
+      {hasStopped ? <Stopped problem={problem} asOfMs={asOfMs} /> : null}
+      {isFiltered ? <Filtered needs={needs} /> : null}
+      {children(value)}
+    </div>
+  );
 }
 
 /** Keeps the frame from reporting a problem that the caller shows. */
@@ -113,8 +133,17 @@ function Stopped({
 }
 
 /** Warns that ACLs filtered the results, so that a short list is not taken as complete. */
-function Filtered(): JSX.Element {
-  return <p class="filtered">{useText(text).filtered}</p>;
+function Filtered({ needs }: { readonly needs: readonly Need[] }): JSX.Element {
+  return (
+    <p class="filtered">
+      {useText(text).filtered} <Requires needs={needs} />
+    </p>
+  );
+}
+
+function Requires({ needs }: { readonly needs: readonly Need[] }): JSX.Element {
+  const { requires } = useText(absentText);
+  return <>{needs.length === 0 ? "" : requires(needs.map(({ Resource }) => Resource))}</>;
 }
 
 /** Loading skeleton, shown after a short delay. */
@@ -150,15 +179,38 @@ export function useProblemText(): (error: unknown) => string {
   };
 }
 
-/** Shows a request error with advice. */
-export function ProblemPanel({ problem }: { readonly problem: Problem }): JSX.Element {
+const statesByProblem = {
+  missing: "absent",
+  absent: "absent",
+  denied: "hidden",
+  silent: "unknown",
+  leaderless: "unknown",
+  refused: "unknown",
+} as const;
+
+/** Shows a request error with advice. `needs` completes a denial that names no permission. */
+export function ProblemPanel({
+  problem,
+  needs = [],
+}: {
+  readonly problem: Problem;
+  readonly needs?: readonly Need[];
+}): JSX.Element {
   const words = useText(text);
+  const { unknown } = useText(absentText);
   const { access, isLoginShown } = useUi();
   const [title, why] = sentences(problem, words);
+  const state = statesByProblem[isTokenRejection(problem) ? "refused" : problem.kind];
   return (
-    <div class="panel" role="alert">
+    <div class="panel" role="alert" data-state={state}>
       <p class="panel-title">{title}</p>
       {why === "" ? null : <p>{cleanServerMessage(why)}</p>}
+      {state === "unknown" ? <p>{unknown}</p> : null}
+      {state === "hidden" && parseMissingPermission(why) === undefined ? (
+        <p>
+          <Requires needs={needs} />
+        </p>
+      ) : null}
       <MissingRule text={why} />
       {problem.kind === "denied" && access.token.value === "" ? (
         <p>

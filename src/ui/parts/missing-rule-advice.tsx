@@ -1,7 +1,10 @@
-/** Shows the ACL rule that a token lacks, and an access request to send to an administrator. */
-import type { JSX } from "preact";
+/** Explains what ACLs deny or hide: the rule that a token lacks, and a request to send to an administrator. */
+import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
+import { authorize } from "../../client/acl/acl.ts";
 import { explainAcl, type AclExplanation, type AclExplainQuery } from "../../client/acl/explain.ts";
+import type { Need } from "../data/live.ts";
+import { hidingResources } from "../model/absence.ts";
 import { messages } from "../text/language.ts";
 import { CommandLine } from "./command-line.tsx";
 import { CopyButton } from "./copy.tsx";
@@ -9,6 +12,8 @@ import { useText, useUi } from "./ui.ts";
 
 export const text = messages({
   en: {
+    hiddenObject: "Not found, or hidden from this token.",
+    hiddenRows: "Nothing here is visible to this token.",
     beyondNamespace: "Only a policy of the default namespace may have this rule. Ask the cluster's operator:",
     rule: "To allow this, add this rule to one of the token's policies:",
     deniedBy: (rule: string, policy: string) => `Denied by policy ${policy}: ${rule}`,
@@ -20,6 +25,8 @@ export const text = messages({
       `Please grant the token ${accessor} the permission ${requested}. This policy rule grants it:\n\n${rule}\n`,
   },
   zh: {
+    hiddenObject: "未找到，或对此令牌隐藏。",
+    hiddenRows: "这里没有此令牌可见的内容。",
     beyondNamespace: "只有 default 命名空间的策略才能包含此规则。请联系集群管理员：",
     rule: "在该令牌的某个策略中加入以下规则即可允许：",
     deniedBy: (rule: string, policy: string) => `被策略 ${policy} 拒绝：${rule}`,
@@ -61,6 +68,67 @@ export function MissingRuleAdvice({ request }: { readonly request: AclExplainQue
         }
         label={words.copyRequest}
       />
+    </div>
+  );
+}
+
+export interface HiddenProps {
+  readonly needs: readonly Need[];
+  readonly isObject: boolean;
+  readonly isFiltered: boolean;
+  readonly requires: (resources: readonly string[]) => string;
+  readonly children: ComponentChildren;
+}
+
+/** The part of `Absent` that only clusters with ACLs load. It checks the permissions once. */
+export function AbsentOrHidden({
+  needs,
+  isObject,
+  isFiltered,
+  requires,
+  children,
+}: HiddenProps): JSX.Element {
+  const words = useText(text);
+  const { live } = useUi();
+  const [check, setCheck] = useState<{ readonly granted?: readonly boolean[] }>();
+  useEffect(() => {
+    authorize(
+      live.agent,
+      needs.map((need) => ({ ...need, Access: "read" })),
+    ).then(
+      (granted) => setCheck({ granted }),
+      () => setCheck({}),
+    );
+  }, []);
+  if (check === undefined) return <p aria-busy="true" />;
+
+  const { granted } = check;
+  const isExact = isObject && needs.every(({ Segment }) => Segment);
+  const hiding = hidingResources({
+    isExact,
+    isFiltered,
+    needed: needs.map(({ Resource }) => Resource),
+    granted,
+  });
+  if (hiding === undefined) return <>{children}</>;
+
+  const { Resource, Segment: name } =
+    needs.find(({ Segment }, at) => Segment && granted?.[at] === false) ?? {};
+  return (
+    <div data-state="hidden">
+      <p class="panel-title">{isObject ? words.hiddenObject : words.hiddenRows}</p>
+      {hiding.length === 0 ? null : <p>{requires(hiding)}</p>}
+      {name === undefined ? null : (
+        <MissingRuleAdvice
+          request={{
+            kind: "right",
+            right: `${Resource}:read`,
+            name,
+            isPrefix: Resource === "key",
+            accessor: undefined,
+          }}
+        />
+      )}
     </div>
   );
 }

@@ -118,7 +118,11 @@ const renderBinding = ({ BindType, BindName, BindVars }: AclBindingRule): string
   `${BindType} ${templateLabel({ TemplateName: BindName, TemplateVariables: BindVars })}`;
 
 export const bindingRule: Resource<AclBindingRule> = {
-  identify: (row) => ({ name: renderBinding(row), namespace: row.Namespace, reach: "datacenter" }),
+  identify: (row) => ({
+    name: `binding-rule (${renderBinding(row)})`,
+    namespace: row.Namespace,
+    reach: "datacenter",
+  }),
   render: (row) => `Selector: ${row.Selector}\nBind: ${renderBinding(row)}\nDescription: ${row.Description}`,
   find: async (agent, { ID }) => (ID === "" ? undefined : aclRead(agent, aclBindingRules, { key: ID })),
   ...routesOf(aclBindingRules, ({ ID }) => ID),

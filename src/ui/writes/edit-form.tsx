@@ -131,11 +131,12 @@ export function EditDialog<Row, Fields>({
 function ConflictBanner<Row, Fields>({ edit }: { readonly edit: Edit<Row, Fields> }): JSX.Element | null {
   const words = useText(text);
   if (edit.conflict === undefined) return null;
+  const { before, after, overlaps, mayBeOwn } = edit.conflict;
 
   return (
     <div class="banner" role="status">
-      <LazyLineDifference title={words.theirs} before={edit.conflict.before} after={edit.conflict.after} />
-      {edit.conflict.overlaps ? <p class="error">{words.overlaps}</p> : null}
+      <LazyLineDifference title={mayBeOwn ? words.theirsOrOwn : words.theirs} before={before} after={after} />
+      {overlaps ? <p class="error">{mayBeOwn ? words.overlapsOrOwn : words.overlaps}</p> : null}
       <div class="toolbar">
         <button type="button" onClick={edit.discard}>
           {words.discardMine}

@@ -25,12 +25,14 @@ export interface EditOptions<Row, Fields> {
   readonly onCreated?: (row: Row) => void;
 }
 
-/** Texts of the version that a draft is based on, and of the one that someone else stored since. */
+/** Texts of the version that a draft is based on, and of the one that was stored since. */
 export interface Conflict {
   readonly before: string;
   readonly after: string;
   /** True if both changed one field. */
   readonly overlaps: boolean;
+  /** True if the change may be an earlier save of this form, whose response was lost. */
+  readonly mayBeOwn: boolean;
 }
 
 export interface Edit<Row, Fields> extends Draft<Fields>, Pick<WriteRunner, "isBusy" | "error"> {
@@ -79,7 +81,7 @@ export function useEdit<Row, Fields extends object>(options: EditOptions<Row, Fi
       ? create(perform)
       : perform(updateOf(resource), base, (stored) => apply(stored, value)));
     if (!isNew) setLatest(current);
-    if (!isSaved) throw new ClientUseError(words.conflict);
+    if (!isSaved) throw new ClientUseError(mayBeApplied ? words.conflictOrOwn : words.conflict);
 
     // Keeps what was typed during the request.
     const typed = isNew ? value : (slot.get()?.value ?? value);
@@ -101,7 +103,8 @@ export function useEdit<Row, Fields extends object>(options: EditOptions<Row, Fi
     identity: resource.identify(base),
     isChanged: slot.get() !== undefined,
     // The operator's own save can arrive as a live update before its response.
-    conflict: isNew || isBusy || before === after ? undefined : { before, after, overlaps },
+    conflict:
+      isNew || isBusy || before === after ? undefined : { before, after, overlaps, mayBeOwn: mayBeApplied },
     change: (changes) => setDraft(base, { ...(slot.get()?.value ?? value), ...changes }),
     discard: () => {
       slot.set(undefined);

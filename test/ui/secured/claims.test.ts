@@ -82,7 +82,7 @@ describeInBrowser("claims about access", () => {
     await page.route(/acl\/authorize|catalog\/datacenters/u, (route) => route.fulfill({ status: 500 }));
     await page.reload();
     await shows(page, "namespaces that your token cannot read");
-    await shows(page, "Local tokens of other datacenters");
+    await shows(page, "Local tokens and binding rules of other datacenters");
     expect(await page.getByText("Not used by").count()).toBe(0);
   });
 

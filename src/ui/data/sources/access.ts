@@ -26,11 +26,13 @@ import type { AgentApi, Source } from "../live.ts";
 import { call } from "../../../client/http/api.ts";
 import { listOf, text, type Read } from "../../../client/json/reader.ts";
 import { readerOf } from "../../../client/json/derive.ts";
+import { byId } from "./by-id.ts";
 
 /** Creates a polled source. ACL changes have no stream topic, because they are not public. */
 function polled<T>(key: string, read: (agent: AgentApi, options: ReadOptions) => Promise<T>): Source<T> {
   return {
     key: `acl:${key}`,
+    needs: [{ Resource: "acl" }],
     topics: [],
     pollIntervalMs: 3_000,
     read: async (agent, options) => ({ value: await read(agent, options), index: "0" }),
@@ -70,17 +72,22 @@ export const thisToken: Source<OwnToken> = polled("self", tokenSelf);
 
 /** Reads a token with its policies and roles expanded. */
 export function tokenOf(accessor: string): Source<ExpandedAclToken> {
-  return polled(`token:${accessor}`, async (agent, options) =>
+  const source = polled(`token:${accessor}`, async (agent, options) =>
     withoutSecret(await aclExpandedToken(agent, accessor, options)),
   );
+  return byId(accessor, source);
 }
 
 export function policyOf(key: string): Source<AclPolicy> {
-  return polled(`policy:${key}`, (agent, options) => aclRead(agent, aclPolicies, { key, ...options }));
+  const source = polled(`policy:${key}`, (agent, options) =>
+    aclRead(agent, aclPolicies, { key, ...options }),
+  );
+  return byId(key, source);
 }
 
 export function roleOf(key: string): Source<AclRole> {
-  return polled(`role:${key}`, (agent, options) => aclRead(agent, aclRoles, { key, ...options }));
+  const source = polled(`role:${key}`, (agent, options) => aclRead(agent, aclRoles, { key, ...options }));
+  return byId(key, source);
 }
 
 export function authMethodOf(key: string): Source<AclAuthMethod> {

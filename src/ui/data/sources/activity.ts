@@ -60,6 +60,7 @@ function polled<T>(key: string, read: Source<T>["read"]): Source<T> {
   let last: { readonly agent: unknown; readonly tookMs: number; readonly dueMs: number } | undefined;
   return {
     key,
+    needs: [{ Resource: "service" }, { Resource: "node" }, { Resource: "key" }],
     topics: [],
     pollIntervalMs: pollIntervalMs.least,
     read: async (agent, options) => {

@@ -7,7 +7,12 @@ import { toDiagnosis, type Diagnosis } from "../../model/cluster/diagnosis.ts";
 import type { Source } from "../live.ts";
 
 /** Autopilot state. */
-export const servers: Source<ClusterState> = { key: "servers", topics: [], read: clusterState };
+export const servers: Source<ClusterState> = {
+  key: "servers",
+  needs: [{ Resource: "operator" }],
+  topics: [],
+  read: clusterState,
+};
 
 /** Survey of the agent's own datacenter. Each read queries every server, so only the Cluster page uses it. */
 export const diagnosis: Source<Diagnosis> = {

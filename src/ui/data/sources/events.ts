@@ -4,6 +4,7 @@ import type { Source } from "../live.ts";
 /** Recent user events received by the agent, oldest first. */
 export const events: Source<readonly ReceivedEvent[]> = {
   key: "events",
+  needs: [{ Resource: "event" }],
   topics: ["events"],
   read: eventList,
   apply: (known, changes) => {

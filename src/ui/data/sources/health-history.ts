@@ -21,6 +21,7 @@ export function historyOf(scope: HistoryScope): Source<HealthHistory> {
   const { service, node } = scope;
   return {
     key: `health history ${JSON.stringify(scope)}`,
+    needs: [{ Resource: "service" }, { Resource: "node" }],
     topics: [service === undefined ? "nodes" : `health:${service}`],
     concerns: (change) => node === undefined || (service === undefined ? change.key : change.node) === node,
     read: (agent, options) => healthHistory(agent, { ...scope, limit: transitionsMax }, options),

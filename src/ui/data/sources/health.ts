@@ -19,7 +19,7 @@ import {
   type ServiceSummary,
 } from "../../../client/catalog/rows.ts";
 import type { Reading } from "../../../client/http/http-client.ts";
-import type { Source } from "../live.ts";
+import type { Need, Source } from "../live.ts";
 import { applyTo } from "./rows.ts";
 
 /** Drops the rows imported from peers, which the responses include but the topics do not cover. */
@@ -32,6 +32,7 @@ function onlyLocal<Row extends { readonly PeerName: string }>(
 /** Summaries of all local services, sorted by name. */
 export const services: Source<readonly ServiceSummary[]> = {
   key: "services",
+  needs: [{ Resource: "service" }, { Resource: "node" }],
   topics: ["services"],
   read: async (agent, options) => onlyLocal(await serviceSummaries(agent, options)),
   apply: applyTo({ to: toServiceSummary, cursorOf: ({ Name }) => Name, cursorOfChange: ({ key }) => key }),
@@ -40,6 +41,7 @@ export const services: Source<readonly ServiceSummary[]> = {
 /** Summaries of all local nodes, sorted by name. */
 export const nodes: Source<readonly NodeSummary[]> = {
   key: "nodes",
+  needs: [{ Resource: "node" }],
   topics: ["nodes"],
   read: async (agent, options) => onlyLocal(await nodeSummaries(agent, options)),
   apply: applyTo({ to: toNodeSummary, cursorOf: ({ Node }) => Node, cursorOfChange: ({ key }) => key }),
@@ -51,6 +53,7 @@ const cursorOfChange = ({ node = "", key }: { readonly node?: string; readonly k
 /** All checks that are not passing. */
 export const nonPassingChecks: Source<readonly Check[]> = {
   key: "checks:not-passing",
+  needs: [{ Resource: "service" }, { Resource: "node" }],
   topics: ["checks:not-passing"],
   read: failingChecks,
   apply: applyTo({
@@ -60,11 +63,19 @@ export const nonPassingChecks: Source<readonly Check[]> = {
   }),
 };
 
+/** Reading an imported object takes the permission for all names. */
+export const segmentOf = (name: string, peer: string): string => (peer === "" ? name : "");
+
+function needsOfNode(name: string, peer: string): readonly Need[] {
+  return [{ Resource: "node", Segment: segmentOf(name, peer) }, { Resource: "service" }];
+}
+
 /** Lists the instances of a service. Imported services have no topic. */
 export function instancesOf(service: string, peer: string): Source<readonly Instance[]> {
   const topic = `health:${service}`;
   return {
     key: `${topic} ${peer}`,
+    needs: [{ Resource: "service", Segment: segmentOf(service, peer) }, { Resource: "node" }],
     topics: peer === "" ? [topic] : [],
     read: (agent, options) => serviceInstances(agent, service, { ...options, peer }),
     apply: applyTo({
@@ -88,6 +99,7 @@ function changesOfNode(name: string, peer: string): Pick<Source<unknown>, "topic
 export function nodeOf(name: string, peer = ""): Source<NodeInfo> {
   return {
     key: `node:${JSON.stringify([name, peer])}`,
+    needs: needsOfNode(name, peer),
     ...changesOfNode(name, peer),
     read: (agent, options) => nodeInfo(agent, name, { ...options, peer }),
   };
@@ -97,6 +109,7 @@ export function nodeOf(name: string, peer = ""): Source<NodeInfo> {
 export function checksOf(name: string, peer = ""): Source<readonly Check[]> {
   return {
     key: `checks of ${JSON.stringify([name, peer])}`,
+    needs: needsOfNode(name, peer),
     ...changesOfNode(name, peer),
     read: (agent, options) => nodeChecks(agent, name, { ...options, peer }),
   };

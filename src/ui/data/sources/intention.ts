@@ -71,6 +71,7 @@ function findListed(json: unknown, key: IntentionKey): JsonRecord {
 export function intentionOf(ends: Endpoints): Source<RawIntention> {
   return {
     key: `intention:${JSON.stringify(ends)}`,
+    needs: [{ Resource: "intention", Segment: ends.destination }],
     // The stream reports only the entries of the page's namespace.
     ...(ends.destination.includes("/") ? { topics: [], canBlock: true } : { topics: ["config"] }),
     read: async (agent, options) => {

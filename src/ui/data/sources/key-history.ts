@@ -76,6 +76,7 @@ export function deletedBelow(prefix: string, after: string | undefined): Source<
   return {
     ...purgeable,
     key: `deleted:${JSON.stringify([prefix, after])}`,
+    needs: [{ Resource: "key", Segment: prefix }],
     topics: [`kv:${prefix}`],
     concerns: ({ op, key }, { found }) => op === "delete" || found.some(({ Key }) => Key === key),
     read: (agent, options) =>

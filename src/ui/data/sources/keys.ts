@@ -66,11 +66,12 @@ export function holderOf(session: string): Source<readonly Holder[]> {
 export function countBelow(prefix: string): Source<number> {
   return {
     key: `count:${prefix}`,
+    needs: [{ Resource: "key", Segment: prefix }],
     topics: [`kv:${prefix}`],
     concerns: ({ op, row }) => op === "delete" || isNew(toPair(row)),
     read: async (agent, options) => {
-      const { total, index } = await kvCount(agent, prefix, options);
-      return { value: total, index };
+      const { total, ...reading } = await kvCount(agent, prefix, options);
+      return { ...reading, value: total };
     },
   };
 }

@@ -8,6 +8,7 @@ export function leasesOf(search: string): Source<Listing<ListedLease>> {
     topics: [],
     pollIntervalMs: 1_500,
     key: `leases ${search}`,
+    needs: [{ Resource: "service" }, { Resource: "node" }],
     read: async (agent, options) => {
       const page = await listLeases(agent, search, options);
       return { ...page, value: { rows: page.value, isCutOff: (page.total ?? 0) > page.value.length } };

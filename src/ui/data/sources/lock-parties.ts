@@ -14,6 +14,7 @@ export function locksOf(
     topics: [],
     pollIntervalMs: 1_500,
     key: `lock parties ${recurse} ${key}`,
+    needs: [{ Resource: "key" }],
     read: async (agent, options) => {
       const { found, ...reading } = await readLocks(agent, key, { ...options, recurse });
       return { ...reading, value: { rows: found, isCutOff: found.length >= locksPerPage } };

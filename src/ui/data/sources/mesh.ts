@@ -6,7 +6,7 @@ import { read, readExact, type ReadTarget } from "../../../client/http/indexed-r
 import type { JsonRecord } from "../../../client/json/shape.ts";
 import { apiRoute } from "../../../client/http/route.ts";
 import { pickOf } from "../../../client/json/derive.ts";
-import type { Source } from "../live.ts";
+import type { Need, Source } from "../live.ts";
 import { splitRelativeName, withRelativeNames } from "../../model/mesh/relative-names.ts";
 import type { Endpoints } from "../../model/mesh/intentions.ts";
 
@@ -15,15 +15,20 @@ export const entryTopics = ["config"] as const;
 
 interface MeshRead<T> extends ReadTarget {
   readonly topics: readonly string[];
+  readonly needs?: readonly Need[];
   /** Namespace of the rows that name none. Default: the page's. */
   readonly implied?: "default";
   /** Receives the response with relative names. */
   readonly to: (json: unknown) => T;
 }
 
-export function sourceOf<T>(key: string, { topics, to, implied, ...request }: MeshRead<T>): Source<T> {
+export function sourceOf<T>(
+  key: string,
+  { topics, needs = [], to, implied, ...request }: MeshRead<T>,
+): Source<T> {
   return {
     key,
+    needs,
     topics,
     read: (agent, options) => {
       const context = { own: agent.namespace ?? "", implied: implied ?? "" };
@@ -35,6 +40,7 @@ export function sourceOf<T>(key: string, { topics, to, implied, ...request }: Me
 /** The intentions with an end in the page's namespace, highest precedence first. */
 export const intentions: Source<readonly IntentionRow[]> = {
   key: "intentions",
+  needs: [{ Resource: "intention" }],
   // The stream reports only the entries of the page's namespace.
   topics: entryTopics,
   refetchMs: 5_000,
@@ -59,6 +65,7 @@ const toDecision = pickOf(wireIntention.IntentionQueryCheckResponse, { Allowed: 
 /** Checks if intentions allow a connection. */
 export function connectionOf({ source, destination }: Endpoints): Source<{ readonly Allowed: boolean }> {
   return sourceOf(`connection:${JSON.stringify([source, destination])}`, {
+    needs: [{ Resource: "service" }],
     topics: entryTopics,
     ...apiRoute("GET /v1/connect/intentions/check"),
     query: { source, destination },
@@ -68,6 +75,7 @@ export function connectionOf({ source, destination }: Endpoints): Source<{ reado
 
 /** All config entries, sorted by kind and name. */
 export const configEntries: Source<readonly EntryHead[]> = sourceOf("config", {
+  needs: [{ Resource: "service" }, { Resource: "mesh" }],
   topics: entryTopics,
   ...apiRoute("GET /v1/config/{kind}", { kind: "" }),
   to: listOf(toEntryHead),

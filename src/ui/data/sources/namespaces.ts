@@ -19,6 +19,7 @@ export function namespaces({ withUsage }: { readonly withUsage: boolean }): Sour
   const request = { ...apiRoute("GET /v1/namespaces"), query: { usage: withUsage ? "" : undefined } };
   return {
     key: `namespaces ${withUsage}`,
+    needs: [{ Resource: "operator" }],
     topics: [],
     pollIntervalMs: withUsage ? 2_000 : 5_000,
     read: (agent, options) => read(agent, request, { ...options, to: listOf(toNamespace) }),

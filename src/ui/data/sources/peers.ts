@@ -24,6 +24,7 @@ async function withoutIndex<T>(reading: Promise<Reading<T>>): Promise<Reading<T>
 /** All peerings. They have no topic, because their timestamps change constantly. */
 export const peerings: Source<readonly PeeringRow[]> = {
   key: "peerings",
+  needs: [{ Resource: "peering" }],
   topics: [],
   pollIntervalMs,
   read: (agent, options) => withoutIndex(peeringList(agent, options)),
@@ -32,6 +33,7 @@ export const peerings: Source<readonly PeeringRow[]> = {
 export function peeringOf(name: string): Source<PeeringRow> {
   return {
     key: `peering:${name}`,
+    needs: [{ Resource: "peering" }],
     topics: [],
     pollIntervalMs,
     read: (agent, options) => withoutIndex(readPeering(agent, name, options)),
@@ -57,6 +59,7 @@ export function importedServices(peer: string): Source<readonly ServiceSummary[]
   const request = { ...apiRoute("GET /v1/internal/ui/services"), query: { summary: "", ...wanted } };
   return {
     key: `imported:${peer}`,
+    needs: [{ Resource: "service" }, { Resource: "node" }],
     topics: [],
     pollIntervalMs,
     read: async (agent, options) => {

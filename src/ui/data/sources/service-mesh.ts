@@ -36,6 +36,7 @@ export function topologyOf({
   readonly kind: string;
 }): Source<Topology> {
   return sourceOf(`topology:${kind}:${service}`, {
+    needs: [{ Resource: "service" }, { Resource: "node" }],
     topics: meshTopics,
     ...apiRoute("GET /v1/internal/ui/service-topology/{service}", { service }),
     query: { kind },
@@ -47,6 +48,7 @@ export function topologyOf({
 /** Lists the services linked to a gateway. */
 export function linkedServicesOf(gateway: string): Source<readonly LinkedService[]> {
   return sourceOf(`gateway:${gateway}`, {
+    needs: [{ Resource: "service" }],
     topics: meshTopics,
     ...apiRoute("GET /v1/catalog/gateway-services/{gateway}", { gateway }),
     implied: "default",

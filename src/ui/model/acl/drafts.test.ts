@@ -54,20 +54,27 @@ describe("the definition of an auth method", () => {
 
 const parsing = { datacenter: "dc1", malformed: (identity: string) => `malformed: ${identity}` };
 
-test.each(["web: dc1 api:dc1, dc2", " web :dc1\tapi : dc1 ,dc2 "])(
+test.each(["web: dc1 api:dc1,dc2", " web :dc1\tapi : dc1,dc2 "])(
   "spaces in %j widen no identity",
   (typed) => {
     expect(parseServices(typed, parsing).map(renderService)).toEqual(["web:dc1", "api:dc1,dc2"]);
   },
 );
 
-test.each(["web:", "web: ", ":dc1", "web:,", "web:dc1,", "web:dc1, api:dc2", "web, api"])(
-  "refuses the identities %j",
-  (typed) => {
-    expect(() => parseServices(typed, parsing)).toThrow("malformed");
-    expect(() => parseNodes(typed, parsing)).toThrow("malformed");
-  },
-);
+test.each([
+  "web:",
+  "web: ",
+  ":dc1",
+  "web:,",
+  "web:dc1,",
+  "web:dc1, api:dc2",
+  "web:dc1, api",
+  "web:dc1 ,dc2",
+  "web, api",
+])("refuses the identities %j", (typed) => {
+  expect(() => parseServices(typed, parsing)).toThrow("malformed");
+  expect(() => parseNodes(typed, parsing)).toThrow("malformed");
+});
 
 test("service and node identities round-trip", () => {
   const services = parseServices("web  api:dc1,dc2\n", parsing);

@@ -17,11 +17,14 @@ export interface IdentityParsing {
   readonly malformed: (identity: string) => string;
 }
 
-/** Splits on whitespace, except beside a colon or comma: `web: dc1` must not grant `web` in all datacenters. */
+/**
+ * Splits on whitespace, except beside a colon: `web: dc1` must not grant `web` in all datacenters. A space beside a
+ * comma leaves a malformed identity, since `web:dc1, api` can mean a datacenter or a service.
+ */
 export function splitIdentities(typed: string): readonly string[] {
   return typed
     .replaceAll(/\s+/gu, " ")
-    .replaceAll(/ ?([:,]) ?/gu, "$1")
+    .replaceAll(/ ?: ?/gu, ":")
     .split(" ")
     .filter((identity) => identity !== "");
 }

@@ -73,7 +73,14 @@ test("without a leader, only a voter is worth starting, and no restart is called
 
   expect(
     viewOfDiagnosis(diagnosis, [], undefined).rows.map(({ name, restart }) => `${name} ${restart}`),
-  ).toEqual(["b down", "removed noVote", "a noLeader", "started noVote"]);
+  ).toEqual(["b down", "removed downNoVote", "a noLeader", "started noVote"]);
+});
+
+test("while no server responds, none counts as removed, and each is worth starting", () => {
+  const Servers = ["a", "b"].map((Name) => ({ Name, Address: Name, ReadReplica: false, Report: undefined }));
+  const diagnosis = { Leader: "", Voters: [], Critical: [], FailureTolerance: 0, Findings: [], Servers };
+  const row = { role: "unknown", restart: "down" };
+  expect(viewOfDiagnosis(diagnosis, [], undefined)).toMatchObject({ isUnknown: true, rows: [row, row] });
 });
 
 test("a cluster whose servers hold different data is critical", () => {

@@ -5,15 +5,15 @@ import { millisecondNs, parseDuration } from "../../../lib/duration.ts";
 import type { Diagnosis } from "./diagnosis.ts";
 import { compareNames } from "../names.ts";
 
-/** Effect of stopping a server now. `noVote`: there is no leader, and starting or stopping this one elects none. */
-export type Restart = "safe" | "losesQuorum" | "onlyVoter" | "noLeader" | "noVote" | "down";
+/** Effect of stopping a server now. `noVote` and `downNoVote`: there is no leader, and this one cannot elect one. */
+export type Restart = "safe" | "losesQuorum" | "onlyVoter" | "noLeader" | "noVote" | "down" | "downNoVote";
 
 export interface ServerRow {
   readonly name: string;
   readonly address: string;
   readonly health: "passing" | "warning" | "unreachable";
-  /** `removed`: autopilot has taken the failed server out of the Raft configuration. */
-  readonly role: "leader" | "voter" | "learner" | "replica" | "removed";
+  /** `removed`: autopilot has taken it out of the Raft configuration. `unknown`: no server reports a configuration. */
+  readonly role: "leader" | "voter" | "learner" | "replica" | "removed" | "unknown";
   /** Redundancy zone; empty if it has none. */
   readonly zone: string;
   /** Product and version, such as "Consul 1.16.4"; empty if unknown. */
@@ -28,6 +28,8 @@ export interface ServerRow {
 export interface ClusterView {
   /** Unreachable servers first, then the leader, then the others by name. */
   readonly rows: readonly ServerRow[];
+  /** True if no server responds, so that a leader and a quorum may exist out of reach. */
+  readonly isUnknown: boolean;
   readonly hasLeader: boolean;
   readonly voterCount: number;
   readonly failureTolerance: number;
@@ -95,7 +97,8 @@ export function viewOfDiagnosis(
   const rows = Servers.map(({ Name, Address, ReadReplica, Report }): ServerRow => {
     const known = Object.values(state?.Servers ?? {}).find((one) => one.Name === Name);
     const isVoter = Voters.includes(Name);
-    const passiveRole = ReadReplica ? "replica" : Report === undefined ? "removed" : "learner";
+    const silentRole = Voters.length === 0 ? "unknown" : "removed";
+    const passiveRole = ReadReplica ? "replica" : Report === undefined ? silentRole : "learner";
 
     return {
       name: Name,
@@ -128,6 +131,7 @@ function viewOf(unsorted: readonly ServerRow[], failureTolerance: number): Clust
   );
   return {
     rows,
+    isUnknown: rows.every(({ health }) => health === "unreachable"),
     hasLeader,
     voterCount: rows.filter(({ role }) => role === "leader" || role === "voter").length,
     failureTolerance,
@@ -137,7 +141,8 @@ function viewOf(unsorted: readonly ServerRow[], failureTolerance: number): Clust
 
 /** Only a leader can give a server a vote, so only the voters can restore the quorum. */
 function withoutLeader(row: ServerRow): ServerRow {
-  if (row.role !== "voter") return { ...row, restart: "noVote" };
+  if (row.role === "unknown") return row;
+  if (row.role !== "voter") return { ...row, restart: row.restart === "down" ? "downNoVote" : "noVote" };
   return row.restart === "down" ? row : { ...row, restart: "noLeader" };
 }
 

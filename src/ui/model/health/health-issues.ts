@@ -156,7 +156,7 @@ function unhealthyServices(
       total: Math.max(service?.InstanceCount ?? 0, count),
       faults: groupFaults(affected.flatMap(({ of }) => of.filter(isCause))),
       sinceMs: earliest(affected.map(({ sinceMs }) => sinceMs)),
-      isOutage: status?.isDown ?? false,
+      isOutage: (status ?? (service && statuses.get(serviceOfSidecar(service))))?.isDown ?? false,
       lost: [],
       affected: [],
       isServer: false,

@@ -1,5 +1,5 @@
 /** View model for the instances of a service. */
-import type { Instance } from "../../../client/catalog/rows.ts";
+import type { Check, Instance } from "../../../client/catalog/rows.ts";
 import {
   compareChecks,
   compareStatuses,
@@ -7,6 +7,7 @@ import {
   verdictOf,
   type HealthStatus,
   type Verdict,
+  failingCheckOf,
 } from "./health.ts";
 import { compareNames } from "../names.ts";
 import type { SearchFields } from "../search-words.ts";
@@ -38,10 +39,32 @@ export function versionOf({ Meta, Tags }: Pick<Instance["Service"], "Meta" | "Ta
   return named?.[1] ?? tag?.replace(/^version[=:]/iu, "") ?? "";
 }
 
-export function toInstanceRow(instance: Instance): InstanceRow {
+export const isSidecar = ({ Service }: Instance): boolean => Service.Kind === "connect-proxy";
+
+/** Returns a sidecar's failing check. Ignores those that repeat the status of the node or the service. */
+export function sidecarFailureOf({ Checks }: Instance): Check | undefined {
+  return failingCheckOf(Checks.filter(({ ServiceID, Type }) => ServiceID !== "" && Type !== "alias"));
+}
+
+/** Returns a failing check of an instance's sidecar, unless another of its sidecars works. */
+export type SidecarFailures = (instance: Instance) => Check | undefined;
+
+/** `endpoints` are the mesh endpoints of one service. A sidecar that names no instance serves those on its node. */
+export function sidecarFailureLookup(endpoints: readonly Instance[]): SidecarFailures {
+  const byNode = Map.groupBy(endpoints.filter(isSidecar), ({ Node }) => Node.Node);
+  return ({ Node, Service }) => {
+    const failures = (byNode.get(Node.Node) ?? [])
+      .filter((proxy) => (proxy.Service.Proxy["DestinationServiceID"] || Service.ID) === Service.ID)
+      .map(sidecarFailureOf);
+    return failures.includes(undefined) ? undefined : failures[0];
+  };
+}
+
+export function toInstanceRow(instance: Instance, failureOf?: SidecarFailures): InstanceRow {
   const { Node, Service, Checks } = instance;
+  const failure = failureOf?.(instance);
   return {
-    ...verdictOf(Checks),
+    ...verdictOf(failure === undefined ? Checks : [...Checks, failure]),
     id: Service.ID,
     node: Node.Node,
     address: addressOf(instance),
@@ -52,8 +75,11 @@ export function toInstanceRow(instance: Instance): InstanceRow {
 }
 
 /** Sorts instances by severity, longest failing first. */
-export function arrangeInstances(instances: readonly Instance[]): readonly InstanceRow[] {
-  return instances.map(toInstanceRow).toSorted(compareInstances);
+export function arrangeInstances(
+  instances: readonly Instance[],
+  failureOf?: SidecarFailures,
+): readonly InstanceRow[] {
+  return instances.map((one) => toInstanceRow(one, failureOf)).toSorted(compareInstances);
 }
 
 function compareInstances(one: InstanceRow, other: InstanceRow): number {

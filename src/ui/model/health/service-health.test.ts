@@ -70,3 +70,29 @@ test("a sidecar does not repeat the failure of its service or node", () => {
     { health: "critical", sidecar: { health: "passing" } },
   ]);
 });
+
+const ofSidecar = { ServiceName: "web-sidecar-proxy", ServiceID: "proxy" };
+const alias = { ...ofSidecar, CheckID: "alias", Type: "alias" };
+
+function isDownWith(sidecarNodes: readonly string[], checks: readonly Check[]): boolean | undefined {
+  const proxy = service("web-sidecar-proxy", sidecarNodes, { Kind: "connect-proxy" });
+  const web = service("web", ["n1", "n2"], { ChecksCritical: checks.length });
+  return healthOfServices([web, proxy], checks)[0]?.isDown;
+}
+
+test.each<[string, Check[], boolean]>([
+  ["every sidecar fails", [check(ofSidecar), check({ ...ofSidecar, Node: "n2" })], true],
+  ["one sidecar works", [check(ofSidecar)], false],
+  [
+    "one instance fails, and the other's sidecar",
+    [check(second), check({ ...alias, Node: "n2" }), check(ofSidecar)],
+    true,
+  ],
+  ["one instance fails with its sidecar", [check(), check(alias), check(ofSidecar)], false],
+])("the outage of a service is judged by its sidecars too: %s", (_, checks, isDown) => {
+  expect(isDownWith(["n1", "n2"], checks)).toBe(isDown);
+});
+
+test("a service is not down while an instance outside the mesh serves", () => {
+  expect(isDownWith(["n1"], [check(ofSidecar)])).toBe(false);
+});

@@ -67,7 +67,14 @@ export function healthOfServices(
 
       const worst =
         sidecar && compareStatuses(sidecar.health, status.health) < 0 ? sidecar.health : status.health;
-      return { ...status, worst, sidecar, summary };
+      // An instance without a sidecar still serves the callers outside the mesh.
+      const isCutOff =
+        proxy !== undefined &&
+        proxy.InstanceCount >= summary.InstanceCount &&
+        isFailing(sidecar?.health ?? "unknown") &&
+        status.maintainedCount < status.total &&
+        statusOf(proxy, checks && unhealthyInstances(proxy, byService.get(proxy.Name) ?? [], byNode)).isDown;
+      return { ...status, isDown: status.isDown || isCutOff, worst, sidecar, summary };
     });
 }
 

@@ -53,16 +53,21 @@ export function instanceBlocks({
   total,
   maintainedCount,
   drainedCount,
+  sidecar,
   summary,
 }: ServiceHealth): readonly (readonly [HealthStatus, number])[] {
-  const critical = isFailing(health) ? count : 0;
-  const warning = health === "warning" ? count : (summary.InstancesWarning ?? 0);
+  const inService = total - maintainedCount - drainedCount;
+  // The summaries do not show if a failing sidecar belongs to a failing instance.
+  const cutOff = sidecar !== undefined && isFailing(sidecar.health) ? Math.min(sidecar.count, inService) : 0;
+  const critical = Math.max(isFailing(health) ? count : 0, cutOff);
+  const warned = health === "warning" ? count : (summary.InstancesWarning ?? 0);
+  const warning = cutOff === 0 ? warned : Math.min(warned, inService - critical);
   const blocks = [
     ["critical", critical],
     ["warning", warning],
     ["maintenance", maintainedCount],
     ["drained", drainedCount],
-    [health === "unknown" ? health : "passing", total - critical - warning - maintainedCount - drainedCount],
+    [health === "unknown" ? health : "passing", inService - critical - warning],
   ] as const;
   return blocks.filter(([, size]) => size > 0);
 }

@@ -18,14 +18,14 @@ test("a service counts as failing if only its node or its sidecar fails, but a n
   };
   const totals = totalsOf(facts);
   expect(totals).toEqual({
-    services: { total: 4, critical: 3, down: 1, degraded: 2, passing: 1 },
-    instances: { total: 5, critical: 2, passing: 3 },
+    services: { total: 4, critical: 3, down: 2, degraded: 1, passing: 1 },
+    instances: { total: 5, critical: 3, passing: 2 },
     nodes: { total: 2, critical: 1, passing: 1 },
   });
   expect(summaryOf(healthIssuesOf(facts), totals, false)).toMatchObject({
     serviceCount: 4,
-    downCount: 1,
-    degradedCount: 2,
+    downCount: 2,
+    degradedCount: 1,
     unreachableNodeCount: 1,
   });
 });

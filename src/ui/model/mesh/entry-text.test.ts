@@ -1,6 +1,12 @@
 import { expect, test } from "bun:test";
 import { parseUserObject } from "../../../client/json/user-json.ts";
-import { renderEntry, withSecretsOf, unknownProtocols } from "./entry-text.ts";
+import {
+  renderEntry,
+  withSecretsOf,
+  unknownProtocols,
+  unknownGatewayModes,
+  withMarkOf,
+} from "./entry-text.ts";
 
 const own = { Kind: "inline-certificate", Name: "c", PrivateKey: "secret", Later: { Big: 2n ** 63n - 1n } };
 const stored = { ...own, ModifyIndex: 7 };
@@ -23,4 +29,20 @@ test.each([
   [{ Kind: "mesh", Protocol: "htp" }, []],
 ])("finds the unknown protocols of %j", (entry, expected) => {
   expect(unknownProtocols(entry)).toEqual(expected);
+});
+
+test.each([
+  [{}, { Meta: { "managed-by": "platform" } }],
+  [{ meta: [{ a: "b" }] }, { meta: { a: "b", "managed-by": "platform" } }],
+  [{ Meta: { "managed-by": "shop" } }, { Meta: { "managed-by": "shop" } }],
+  [{ Meta: "malformed" }, { Meta: "malformed" }],
+])("the edit %j of an owned entry is saved as %j", (edited, saved) => {
+  expect(withMarkOf({ Meta: { "managed-by": "platform" } }, edited)).toEqual(saved);
+  expect(withMarkOf({ Meta: { other: "x" } }, edited)).toEqual(edited);
+});
+
+test("finds unknown mesh gateway modes at any depth", () => {
+  const Overrides = [{ mesh_gateway: [{ mode: "Remote" }] }, { MeshGateway: { Mode: "local" } }];
+  const entry = { Mode: "direct", MeshGateway: { Mode: "locl" }, UpstreamConfig: { Overrides } };
+  expect(unknownGatewayModes(entry)).toEqual(["locl", "Remote"]);
 });

@@ -2,6 +2,7 @@
 import type { Permission } from "../../../client/acl/acl.ts";
 import type { JsonRecord } from "../../../client/json/shape.ts";
 import { stringifyExact } from "../../../lib/text/stringify-exact.ts";
+import { markKey } from "../../../client/config-sync/mark.ts";
 
 /** Members that the servers compute. */
 const computed = new Set(["Hash", "CreateIndex", "ModifyIndex"]);
@@ -28,6 +29,26 @@ export function withSecretsOf(stored: JsonRecord, edited: JsonRecord): JsonRecor
 function memberOf(value: unknown, name: string): unknown {
   const members = typeof value === "object" && value !== null ? Object.entries(value) : [];
   return members.find(([given]) => given.replaceAll("_", "").toLowerCase() === name)?.[1];
+}
+
+/** Puts the mark of `config sync` back if the edited text lacks it, since the object would lose its owner. */
+export function withMarkOf(stored: JsonRecord, edited: JsonRecord): JsonRecord {
+  const mark = memberOf(memberOf(stored, "meta"), markKey);
+  const name = Object.keys(edited).find((given) => given.toLowerCase() === "meta") ?? "Meta";
+  // HCL may spell an object as a list of one.
+  const [meta = {}, ...rest] = [edited[name] ?? []].flat();
+  if (mark === undefined || typeof meta !== "object" || rest.length > 0) return edited;
+  return { ...edited, [name]: { [markKey]: mark, ...meta } };
+}
+
+const gatewayModes = new Set(["", "none", "local", "remote"]);
+
+/** Returns the mesh gateway modes that the servers accept, although they have no meaning. */
+export function unknownGatewayModes(value: unknown): readonly string[] {
+  if (typeof value !== "object" || value === null) return [];
+  const modes = [memberOf(value, "meshgateway")].flat().map((gateway) => memberOf(gateway, "mode"));
+  const unknown = modes.filter((mode): mode is string => typeof mode === "string" && !gatewayModes.has(mode));
+  return [...new Set([...unknown, ...Object.values(value).flatMap(unknownGatewayModes)])];
 }
 
 /** Returns the protocols of a defaults entry that the servers accept, but that proxies treat as TCP. */

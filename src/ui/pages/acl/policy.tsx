@@ -17,8 +17,12 @@ import { EditForm } from "../../writes/edit-form.tsx";
 import { useEdit } from "../../writes/use-edit.ts";
 import { deletionOf } from "../../writes/resource.ts";
 import { reviewOf, UsedBy, type Users } from "./review.tsx";
+import type { Usage } from "./used-by.tsx";
 import { renderRules } from "../../model/acl/grants.ts";
 import { policy } from "../../writers/acl.ts";
+import { OwnerTag } from "../../parts/rows/owner-tag.tsx";
+import { splitMark, withMark } from "../../../client/config-sync/mark.ts";
+import { OwnerWarning } from "../../parts/external-source.tsx";
 
 const RuleEditor = lazy(async () => (await import("./rule-editor.tsx")).RuleEditor);
 
@@ -69,16 +73,18 @@ function KnownPolicy({ id }: { readonly id: string }): JSX.Element {
   const words = useText(text);
   const { missing } = useText(editorText);
   const live = useLive(policyOf(id));
-  const [isUnused, setIsUnused] = useState(false);
-  const users = { link: { policy: id }, isUnused };
+  const [usage, setUsage] = useState<Usage>("byName");
   const row = live.value.value;
+  const users = { link: { policy: id }, name: row?.Name ?? id, usage };
+  const { owner } = splitMark(row?.Description ?? "");
   const isBuiltIn = /^0{8}-0{4}-0{4}-0{4}-0{11}/u.test(id);
 
   return (
     <>
       <RowPage
         live={live}
-        name={row?.Name ?? id}
+        name={users.name}
+        state={<OwnerTag owner={owner} />}
         missing={missing}
         tools={
           isBuiltIn
@@ -90,8 +96,9 @@ function KnownPolicy({ id }: { readonly id: string }): JSX.Element {
                   permission={aclWrite}
                   next={{ page: "accessTab", tab: "policies" }}
                 >
+                  <OwnerWarning owner={owner} />
                   <p>{words.deleteWhy}</p>
-                  <UsedBy link={users.link} />
+                  <UsedBy link={users.link} name={users.name} />
                 </DeleteButton>
               )
         }
@@ -109,7 +116,7 @@ function KnownPolicy({ id }: { readonly id: string }): JSX.Element {
           )
         }
       </RowPage>
-      <UsedBy link={users.link} onUnused={setIsUnused} />
+      {row === undefined ? null : <UsedBy link={users.link} name={users.name} onUsage={setUsage} />}
     </>
   );
 }
@@ -124,13 +131,14 @@ function PolicyForm({ row, users }: { readonly row: AclPolicy; readonly users?: 
     isNew: row === blank,
     toFields: ({ Name, Description, Rules, Datacenters = [] }) => ({
       Name,
-      Description,
+      Description: splitMark(Description).Description,
       Rules,
       datacenters: Datacenters.join(" "),
     }),
     apply: (stored, { datacenters, ...fields }) => ({
       ...stored,
       ...fields,
+      Description: withMark(fields.Description, splitMark(stored.Description).owner),
       Datacenters: splitNames(datacenters),
     }),
     onCreated: ({ ID }) => router.go({ page: "accessItem", tab: "policies", id: ID }),
@@ -141,7 +149,12 @@ function PolicyForm({ row, users }: { readonly row: AclPolicy; readonly users?: 
   const after = renderRules(Rules, splitNames(datacenters));
 
   return (
-    <EditForm edit={edit} permission={aclWrite} review={users && reviewOf({ before, after, users })}>
+    <EditForm
+      edit={edit}
+      permission={aclWrite}
+      review={users && reviewOf({ before, after, name: Name }, users)}
+    >
+      <OwnerWarning owner={splitMark(row.Description).owner} />
       <TextField
         label={common.name}
         value={Name}

@@ -17,8 +17,12 @@ import { useEdit } from "../../writes/use-edit.ts";
 import { deletionOf } from "../../writes/resource.ts";
 import { GrantFields, useIdentityParsing } from "./grant-fields.tsx";
 import { reviewOf, UsedBy, type Users } from "./review.tsx";
+import type { Usage } from "./used-by.tsx";
 import { grantDraftOf, grantsOfDraft, renderGrants, renderStoredGrants } from "../../model/acl/grants.ts";
 import { role } from "../../writers/acl.ts";
+import { OwnerTag } from "../../parts/rows/owner-tag.tsx";
+import { splitMark, withMark } from "../../../client/config-sync/mark.ts";
+import { OwnerWarning } from "../../parts/external-source.tsx";
 
 const text = messages({
   en: { create: "New role", deleteWhy: "Its users lose its rules, so what it denies may become allowed." },
@@ -55,15 +59,17 @@ function KnownRole({ id }: { readonly id: string }): JSX.Element {
   const words = useText(text);
   const { missing } = useText(editorText);
   const live = useLive(roleOf(id));
-  const [isUnused, setIsUnused] = useState(false);
-  const users = { link: { role: id }, isUnused };
+  const [usage, setUsage] = useState<Usage>("byName");
   const row = live.value.value;
+  const users = { link: { role: id }, name: row?.Name ?? id, usage };
+  const { owner } = splitMark(row?.Description ?? "");
 
   return (
     <>
       <RowPage
         live={live}
-        name={row?.Name ?? id}
+        name={users.name}
+        state={<OwnerTag owner={owner} />}
         missing={missing}
         tools={
           row && (
@@ -73,15 +79,16 @@ function KnownRole({ id }: { readonly id: string }): JSX.Element {
               permission={aclWrite}
               next={{ page: "accessTab", tab: "roles" }}
             >
+              <OwnerWarning owner={owner} />
               <p>{words.deleteWhy}</p>
-              <UsedBy link={users.link} />
+              <UsedBy link={users.link} name={users.name} />
             </DeleteButton>
           )
         }
       >
         {(stored) => <RoleForm row={stored} users={users} />}
       </RowPage>
-      <UsedBy link={users.link} onUnused={setIsUnused} />
+      {row === undefined ? null : <UsedBy link={users.link} name={users.name} onUsage={setUsage} />}
     </>
   );
 }
@@ -94,15 +101,27 @@ function RoleForm({ row, users }: { readonly row: AclRole; readonly users?: User
     resource: role,
     row,
     isNew: row === blank,
-    toFields: grantDraftOf,
-    apply: (stored, fields) => ({ ...stored, ...grantsOfDraft(fields, parsing) }),
+    toFields: (stored) => ({
+      ...grantDraftOf(stored),
+      Description: splitMark(stored.Description).Description,
+    }),
+    apply: (stored, fields) => ({
+      ...stored,
+      ...grantsOfDraft(fields, parsing),
+      Description: withMark(fields.Description, splitMark(stored.Description).owner),
+    }),
     onCreated: ({ ID }) => router.go({ page: "accessItem", tab: "roles", id: ID }),
   });
   const review =
-    users && reviewOf({ before: renderStoredGrants(edit.base), after: renderGrants(edit.value), users });
+    users &&
+    reviewOf(
+      { before: renderStoredGrants(edit.base), after: renderGrants(edit.value), name: edit.value.Name },
+      users,
+    );
 
   return (
     <EditForm edit={edit} permission={aclWrite} review={review}>
+      <OwnerWarning owner={splitMark(row.Description).owner} />
       <TextField
         label={common.name}
         value={edit.value.Name}

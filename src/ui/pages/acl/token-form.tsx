@@ -9,7 +9,7 @@ import { aclWrite } from "./permission.ts";
 import { EditForm } from "../../writes/edit-form.tsx";
 import { useEdit } from "../../writes/use-edit.ts";
 import { GrantFields, useIdentityParsing } from "./grant-fields.tsx";
-import { reviewOf } from "./review.tsx";
+import { Review } from "./review.tsx";
 import {
   grantDraftOf,
   grantsOfDraft,
@@ -23,6 +23,7 @@ import { LinkPicker } from "./link-picker.tsx";
 import { roles } from "../../data/sources/access.ts";
 import { text as editorText } from "./editor-text.ts";
 import { useIsOwnDatacenter } from "../../parts/hooks/use-target.ts";
+import { HolderWarnings } from "./holder-warnings.tsx";
 
 interface TokenDraft extends GrantDraft {
   readonly Roles: AclToken["Roles"];
@@ -76,10 +77,15 @@ export function TokenForm({ row = blank }: { readonly row?: AclToken }): JSX.Ele
     }),
     onCreated: useOpenNewToken(),
   });
-  const review = reviewOf({ before: renderStoredGrants(edit.base), after: renderGrants(edit.value) });
+  const [before, after] = [renderStoredGrants(edit.base), renderGrants(edit.value)];
+  const review = (
+    <Review before={before} after={after}>
+      <HolderWarnings accessors={[row.AccessorID]} />
+    </Review>
+  );
 
   return (
-    <EditForm edit={edit} permission={aclWrite} review={edit.isNew ? undefined : review}>
+    <EditForm edit={edit} permission={aclWrite} review={edit.isNew || before === after ? undefined : review}>
       <TextField label={words.name} value={edit.value.Name} onChange={(Name) => edit.change({ Name })} />
       <GrantFields value={edit.value} onChange={edit.change} />
       <LinkPicker

@@ -16,12 +16,12 @@ import { PageTitle } from "../../parts/page-title.tsx";
 import { useText, useUi } from "../../parts/ui.ts";
 import style from "../../style/activity.css" with { type: "text" };
 import { renderCount } from "../../text/language.ts";
-import { EventList } from "./event-list.tsx";
 import { Histogram } from "./histogram.tsx";
 import { looks } from "./looks.ts";
 import { text } from "./text.ts";
 
 const ActivityCommands = lazy(async () => (await import("./commands.tsx")).ActivityCommands);
+const EventList = lazy(async () => (await import("./event-list.tsx")).EventList);
 
 const typingPauseMs = 200;
 

@@ -3,6 +3,7 @@ import type { JSX } from "preact";
 import type { ActivityView } from "../../model/activity/view.ts";
 import { useText, useUi } from "../../parts/ui.ts";
 import { messages, plural, renderCount } from "../../text/language.ts";
+import { Absent } from "../../parts/absent.tsx";
 
 const text = messages({
   en: {
@@ -43,7 +44,13 @@ export function SequenceKeysNote({ hiddenCount }: { readonly hiddenCount: number
 export function Empty({ view: { search, kinds } }: { readonly view: ActivityView }): JSX.Element {
   const words = useText(text);
   const { router } = useUi();
-  if (search === "" && kinds.length === 0) return <p class="panel">{words.none}</p>;
+  if (search === "" && kinds.length === 0) {
+    return (
+      <div class="panel">
+        <Absent>{words.none}</Absent>
+      </div>
+    );
+  }
   return (
     <div class="panel">
       <p>{words.noMatch}</p>

@@ -68,7 +68,7 @@ function Cluster(): JSX.Element {
         {view === undefined ? null : <QuorumCards view={view} />}
         <BackupCard />
       </div>
-      {isLeaderless && isLocal ? <Leaderless unresponsive={view?.lost} /> : null}
+      {isLeaderless && isLocal && view?.isUnknown !== true ? <Leaderless unresponsive={view?.lost} /> : null}
       <section>
         <h2>{words.servers}</h2>
         <Loaded live={source}>{() => view && <ServerTable rows={view.rows} />}</Loaded>
@@ -132,6 +132,14 @@ function QuorumCards({ view }: { readonly view: ClusterView }): JSX.Element {
   const { rows, lost, voterCount, failureTolerance, hasLeader } = view;
   const leader = rows.find(({ role }) => role === "leader")?.name;
   const without = hasLeader ? (voterCount === 1 ? words.single : words.noTolerance) : words.noQuorum;
+
+  if (view.isUnknown) {
+    return (
+      <Stat title={words.leader} value={words.unknown} health="critical">
+        {words.noResponse}
+      </Stat>
+    );
+  }
 
   return (
     <>

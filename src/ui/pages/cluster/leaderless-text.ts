@@ -5,7 +5,7 @@ export const text = messages({
     leaderlessWhat: "Writes are unavailable. Reads return this server's last known data.",
     diagnose: "To find the cause, run this command on any agent:",
     missing: (names: string, needed: number, voters: number) =>
-      `Unreachable: ${names}. Quorum requires ${needed} of ${voters} servers.`,
+      `Missing: ${names}. Quorum requires ${needed} of ${voters} voters.`,
     allReachable:
       "All servers are reachable. An election should finish within seconds; if not, check their logs.",
     externalLog: (store: string) =>
@@ -18,14 +18,15 @@ export const text = messages({
       "Start them. Each server reads the file once and deletes it.",
     ].join("\n"),
     recoverExample: "Example:",
-    recoverCommand: "This command keeps the newest log and keeps the lost servers out:",
+    recoverCommand:
+      "Stop the remaining servers, and run this on each. “operator recover plan” and “apply” then keep the newest log, and keep the lost servers out:",
     recoverByHand: "To recover by hand instead:",
   },
   zh: {
     leaderlessWhat: "无法写入。列表显示此服务器最后已知的数据。",
     diagnose: "要查明原因，请在任意 Agent 上运行：",
     missing: (names: string, needed: number, voters: number) =>
-      `不可达：${names}。法定人数要求 ${voters} 台服务器中有 ${needed} 台在线。`,
+      `缺少：${names}。法定人数要求 ${voters} 台投票服务器中有 ${needed} 台在线。`,
     allReachable: "所有服务器都在线，几秒内会选出 Leader；如果没有，请查看它们的日志。",
     externalLog: (store: string) =>
       `日志保存在 ${store}。只要它可用，任意一台服务器都能成为 Leader：请检查它，并查看服务器的日志。`,
@@ -37,7 +38,8 @@ export const text = messages({
       "启动它们。每台会使用该文件一次，然后将其删除。",
     ].join("\n"),
     recoverExample: "例如：",
-    recoverCommand: "此命令会保留最新的日志，并阻止已丢失的服务器重新加入：",
+    recoverCommand:
+      "停止其余服务器，并在每台上运行此命令。随后“operator recover plan”和“apply”会保留最新的日志，并排除已丢失的服务器：",
     recoverByHand: "如需手动恢复：",
   },
 });

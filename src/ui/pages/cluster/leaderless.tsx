@@ -48,7 +48,7 @@ export function Leaderless({
           <details>
             <summary>{words.recoverTitle}</summary>
             <p>{words.recoverCommand}</p>
-            <CommandLine command="proconsul operator recover" />
+            <CommandLine command="proconsul operator recover inspect DATA-DIR" />
             <p>{words.recoverByHand}</p>
             <ol class="steps">
               {words.recover.split("\n").map((step) => (

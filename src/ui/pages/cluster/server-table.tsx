@@ -17,6 +17,7 @@ const text = messages({
     learner: "non-voter",
     replica: "read replica",
     removed: "removed",
+    unknown: "unknown",
     zone: "Zone",
     address: "Address",
     version: "Version",
@@ -30,6 +31,7 @@ const text = messages({
     onlyVoter: "No, it is the only voter",
     noLeader: "No, wait for a leader",
     noVote: "No use: it has no vote",
+    downNoVote: "Start it, but it has no vote",
     down: "Start it",
   },
   zh: {
@@ -42,6 +44,7 @@ const text = messages({
     learner: "无投票权",
     replica: "只读副本",
     removed: "已移除",
+    unknown: "未知",
     zone: "冗余区",
     address: "地址",
     version: "版本",
@@ -55,6 +58,7 @@ const text = messages({
     onlyVoter: "不可以，它是唯一的投票者",
     noLeader: "不可以，请等待选出 Leader",
     noVote: "无济于事：它没有投票权",
+    downNoVote: "请启动它，但它没有投票权",
     down: "请启动它",
   },
 });

@@ -4,7 +4,8 @@ import { messages, plural } from "../../text/language.ts";
 export const text = messages({
   en: {
     cluster: "Cluster",
-    summary: ({ hasLeader, hasMismatch, lost, failureTolerance, voterCount }: ClusterView) => {
+    summary: ({ isUnknown, hasLeader, hasMismatch, lost, failureTolerance, voterCount }: ClusterView) => {
+      if (isUnknown) return "no server responds";
       if (!hasLeader) return "no leader";
       if (hasMismatch === true) return "servers hold different data";
       if (lost.length > 0) return `${plural(lost.length, "server", "servers")} unreachable`;
@@ -12,11 +13,13 @@ export const text = messages({
     },
     leader: "Leader",
     none: "None",
+    unknown: "Unknown",
+    noResponse: "No server responds to this agent",
     acceptsWrites: "Accepts writes",
     noWrites: "Writes fail",
     reachable: "Reachable servers",
     voters: (count: number) => plural(count, "voter", "voters"),
-    missing: (names: string) => `Missing: ${names}`,
+    missing: (names: string) => `Unreachable: ${names}`,
     tolerance: "Failure tolerance",
     mayFail: (count: number) => `${plural(count, "server", "servers")} may fail`,
     noTolerance: "One more failure loses the quorum",
@@ -59,7 +62,8 @@ export const text = messages({
   },
   zh: {
     cluster: "集群",
-    summary: ({ hasLeader, hasMismatch, lost, failureTolerance, voterCount }: ClusterView) => {
+    summary: ({ isUnknown, hasLeader, hasMismatch, lost, failureTolerance, voterCount }: ClusterView) => {
+      if (isUnknown) return "没有服务器响应";
       if (!hasLeader) return "没有 Leader";
       if (hasMismatch === true) return "服务器之间的数据不一致";
       if (lost.length > 0) return `${lost.length} 台服务器不可达`;
@@ -67,11 +71,13 @@ export const text = messages({
     },
     leader: "Leader",
     none: "无",
+    unknown: "未知",
+    noResponse: "没有服务器响应此 Agent",
     acceptsWrites: "可以写入",
     noWrites: "无法写入",
     reachable: "可达的服务器",
     voters: (count: number) => `${count} 台有投票权`,
-    missing: (names: string) => `缺少：${names}`,
+    missing: (names: string) => `不可达：${names}`,
     tolerance: "容错数",
     mayFail: (count: number) => `可容忍 ${count} 台故障`,
     noTolerance: "再有一台故障将失去法定人数",

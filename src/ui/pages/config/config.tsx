@@ -1,7 +1,7 @@
 /** Config entry list and detail page. */
 import type { JSX } from "preact";
 import type { EntryHead } from "../../../client/mesh/rows.ts";
-import type { JsonRecord } from "../../../client/json/shape.ts";
+import { textField, toRecord, type JsonRecord } from "../../../client/json/shape.ts";
 import { apiHref } from "../../../client/http/route.ts";
 import { configEntries, configEntryOf } from "../../data/sources/mesh.ts";
 import type { Route } from "../../model/address.ts";
@@ -22,6 +22,8 @@ import { ValueTree } from "../../parts/value-tree.tsx";
 import { useLive } from "../../parts/hooks/use-live.ts";
 import { useTarget } from "../../parts/hooks/use-target.ts";
 import { useText, useUi } from "../../parts/ui.ts";
+import { OwnerTag } from "../../parts/rows/owner-tag.tsx";
+import { markKey } from "../../../client/config-sync/mark.ts";
 import { text } from "./text.ts";
 
 const EntryTools = lazy(async () => (await import("./tools.tsx")).EntryTools);
@@ -53,7 +55,12 @@ function EntryList(): JSX.Element {
       name: "name",
       title: words.name,
       width: "minmax(160px, 3fr)",
-      cell: nameOf,
+      cell: (row) => (
+        <>
+          {nameOf(row)}
+          <OwnerTag owner={row.Meta?.[markKey]} />
+        </>
+      ),
       compare: (one, other) => compareNames(nameOf(one), nameOf(other)),
     },
     {
@@ -140,7 +147,12 @@ function Entry({ kind, name }: { readonly kind: string; readonly name: string })
         live={live}
         name={name}
         missing={words.missing}
-        state={<code>{kind}</code>}
+        state={
+          <>
+            <code>{kind}</code>
+            <OwnerTag owner={textField(toRecord(stored?.["Meta"]), markKey)} />
+          </>
+        }
         tools={
           <>
             {isOfService ? (

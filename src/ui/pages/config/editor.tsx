@@ -6,7 +6,13 @@ import { type JsonRecord, toRecord, textField } from "../../../client/json/shape
 import { entryKeyOf } from "../../../client/mesh/config-entries.ts";
 import { parseEntry } from "../../../client/mesh/entry-parser.ts";
 import { ProconsulError } from "../../../lib/errors.ts";
-import { renderEntry, unknownProtocols, withSecretsOf } from "../../model/mesh/entry-text.ts";
+import {
+  renderEntry,
+  unknownProtocols,
+  withSecretsOf,
+  unknownGatewayModes,
+  withMarkOf,
+} from "../../model/mesh/entry-text.ts";
 import { useText, useUi } from "../../parts/ui.ts";
 import { messages } from "../../text/language.ts";
 import { examples } from "./examples.ts";
@@ -18,6 +24,7 @@ import { EditForm } from "../../writes/edit-form.tsx";
 import { useEdit, type Edit } from "../../writes/use-edit.ts";
 import { ManagedWarning } from "../../parts/external-source.tsx";
 import { useOpenSaved } from "../../writes/use-open-saved.ts";
+import { truncatedFields } from "../../model/mesh/entry-fractions.ts";
 
 const text = messages({
   en: {
@@ -26,6 +33,9 @@ const text = messages({
     replace: "Replace your text with this example?",
     protocol: (name: string) =>
       `“${name}” is not a known protocol, so proxies treat it as tcp. Use tcp, http, http2 or grpc.`,
+    mode: (name: string) => `“${name}” is not a mesh gateway mode. Use none, local or remote.`,
+    fraction: (field: string) =>
+      `Saving drops the fraction of ${field}. Use a whole number, or for a duration a unit, as in "1.5s".`,
     cancel: "Cancel",
     changes: "Your changes",
     renamed: "Kind, Name and Namespace cannot change. Create a new entry instead.",
@@ -36,6 +46,8 @@ const text = messages({
     replace: "用此示例替换您输入的内容？",
     protocol: (name: string) =>
       `“${name}”不是已知的协议，代理会将其视为 tcp。请使用 tcp、http、http2 或 grpc。`,
+    mode: (name: string) => `“${name}” 不是网格网关模式。请使用 none、local 或 remote。`,
+    fraction: (field: string) => `保存时会舍去 ${field} 的小数部分。请使用整数；时长请带单位，如 "1.5s"。`,
     cancel: "取消",
     changes: "您的修改",
     renamed: "Kind、Name 和 Namespace 不能更改。请新建一个条目。",
@@ -113,7 +125,7 @@ export function EntryEditor({ stored }: { readonly stored: JsonRecord }): JSX.El
   const route = { page: "configEntry", ...entryKeyOf(stored) } as const;
 
   const apply = (current: JsonRecord, { source }: EntryFields): JsonRecord => {
-    const entry = withSecretsOf(current, parseStrictly(source));
+    const entry = withMarkOf(current, withSecretsOf(current, parseStrictly(source)));
     const [before, after] = [configEntry.identify(current), configEntry.identify(entry)];
     const isMoved = after.namespace && after.namespace !== (before.namespace || "default");
     if (after.name !== before.name || isMoved) throw new ClientUseError(words.renamed);
@@ -170,11 +182,27 @@ function Form({
           onInput={({ currentTarget }) => edit.change({ source: currentTarget.value })}
         />
       </label>
-      {unknownProtocols(entry ?? {}).map((name) => (
-        <p key={name} class="page-alert" role="status">
-          {words.protocol(name)}
+      <Warnings entry={entry ?? {}} />
+    </EditForm>
+  );
+}
+
+/** Names the values that the servers accept, but that do not take effect as written. */
+function Warnings({ entry }: { readonly entry: JsonRecord }): JSX.Element {
+  const words = useText(text);
+
+  const warnings = [
+    ...unknownProtocols(entry).map(words.protocol),
+    ...unknownGatewayModes(entry).map(words.mode),
+    ...truncatedFields(entry).map(words.fraction),
+  ];
+  return (
+    <>
+      {warnings.map((warning) => (
+        <p key={warning} class="page-alert" role="status">
+          {warning}
         </p>
       ))}
-    </EditForm>
+    </>
   );
 }

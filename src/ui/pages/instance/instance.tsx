@@ -1,9 +1,9 @@
 /** Page for one service instance: checks, metadata and actions. */
 import type { JSX } from "preact";
-import { instancesOf } from "../../data/sources/health.ts";
+import { instancesOf, segmentOf } from "../../data/sources/health.ts";
 import type { Route } from "../../model/address.ts";
 import { curlCommand, cliCommand } from "../../model/commands.ts";
-import { toInstanceRow, type InstanceRow } from "../../model/health/instances.ts";
+import { toInstanceRow, type InstanceRow, sidecarFailureLookup } from "../../model/health/instances.ts";
 import { exposedPathsOf, upstreamsOf } from "../../model/mesh/proxy.ts";
 import { portsOf } from "../../model/service-traits.ts";
 import { Since } from "../../parts/age.tsx";
@@ -25,6 +25,8 @@ import { renderCount } from "../../text/language.ts";
 import { Metadata } from "./metadata.tsx";
 import { text } from "./text.ts";
 import { apiHref } from "../../../client/http/route.ts";
+import { Absent } from "../../parts/absent.tsx";
+import { useMeshEndpoints } from "../../parts/hooks/use-mesh-endpoints.ts";
 
 const HealthHistory = lazy(async () => (await import("../../parts/health/health-history.tsx")).HealthHistory);
 const InstanceButtons = lazy(async () => (await import("../overrides/buttons.tsx")).InstanceButtons);
@@ -57,7 +59,12 @@ function Instance({ service, node, id, tab }: InstanceKey): JSX.Element {
 
   const found = live.value.value?.find(({ Node, Service }) => Node.Node === node && Service.ID === id);
   const { value, goneAtMs } = useLastKnown(JSON.stringify([peer, service, node, id]), found);
-  const row = value === undefined ? undefined : toInstanceRow(value);
+  const failureOf = sidecarFailureLookup(useMeshEndpoints(service));
+  const row = value === undefined ? undefined : toInstanceRow(value, failureOf);
+  const needs = [
+    { Resource: "service", Segment: segmentOf(service, peer) },
+    { Resource: "node", Segment: segmentOf(node, peer) },
+  ];
   const subject = { Node: node, ServiceID: id, ServiceName: service };
 
   return (
@@ -88,15 +95,17 @@ function Instance({ service, node, id, tab }: InstanceKey): JSX.Element {
         {() =>
           row === undefined ? (
             <div class="panel">
-              <p class="panel-title">{words.missing}</p>
-              <p>{words.missingWhy}</p>
+              <Absent isObject needs={needs}>
+                <p class="panel-title">{words.missing}</p>
+                <p>{words.missingWhy}</p>
+              </Absent>
               <p>
                 <a href={router.href({ page: "service", service }, { peer })}>{words.all(service)}</a>
               </p>
             </div>
           ) : (
             <>
-              <DeletedBanner atMs={goneAtMs} />
+              <DeletedBanner atMs={goneAtMs} needs={needs} />
               <Head row={row} />
               {peer === "" && row.reason !== undefined ? (
                 <FloorBanner service={service} failingCount={1} only={{ node, id }} />

@@ -1,7 +1,7 @@
 /** Tests a connection on the servers and shows the matching intention. */
 import type { JSX } from "preact";
 import type { IntentionRow } from "../../../client/mesh/rows.ts";
-import { connectionOf } from "../../data/sources/mesh.ts";
+import { connectionOf, intentions } from "../../data/sources/mesh.ts";
 import {
   matchingIntention,
   endpointsOf,
@@ -16,6 +16,7 @@ import { useMeshStyle } from "../../parts/mesh-style.ts";
 import { ActionBadge } from "../../parts/action-badge.tsx";
 import { useLive } from "../../parts/hooks/use-live.ts";
 import { useText, useUi } from "../../parts/ui.ts";
+import { Absent, ShownSource } from "../../parts/absent.tsx";
 import { ServiceNames, serviceNamesId } from "./service-names.tsx";
 import { text } from "./text.ts";
 
@@ -64,6 +65,7 @@ function TestResult({
   const words = useText(text);
   const { router } = useUi();
   const live = useLive(connectionOf(ends));
+  const listed = useLive(intentions);
   const by = matchingIntention(rows, ends);
   const { source, destination } = ends;
 
@@ -79,7 +81,11 @@ function TestResult({
               <ActionBadge outcome={outcome} /> <strong>{caption(source, destination)}</strong>
             </p>
             {by === undefined ? (
-              <p class="quiet">{words.byDefault}</p>
+              <ShownSource.Provider value={listed}>
+                <Absent isObject needs={[{ Resource: "intention", Segment: destination }]}>
+                  <p class="quiet">{words.byDefault}</p>
+                </Absent>
+              </ShownSource.Provider>
             ) : (
               <p>
                 {words.by}{" "}

@@ -20,6 +20,8 @@ import { ActionBadge } from "../../parts/action-badge.tsx";
 import { NothingFound, SearchField, useSearch } from "../../parts/search-field.tsx";
 import { useTarget } from "../../parts/hooks/use-target.ts";
 import { useText, useUi } from "../../parts/ui.ts";
+import { OwnerTag } from "../../parts/rows/owner-tag.tsx";
+import { markKey } from "../../../client/config-sync/mark.ts";
 
 /** Messages of the list pages. The forms have their own. */
 export const listText = messages({
@@ -114,6 +116,7 @@ function Details({ row }: { readonly row: IntentionRow }): JSX.Element {
         </span>
       ))}
       {row.Permissions.length > 3 ? <span class="quiet">+{row.Permissions.length - 3}</span> : null}
+      <OwnerTag owner={row.Meta[markKey]} />
     </>
   );
 }

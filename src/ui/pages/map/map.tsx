@@ -23,6 +23,7 @@ import { text } from "./page-text.ts";
 import { useGraph } from "./use-graph.ts";
 import { useTarget } from "../../parts/hooks/use-target.ts";
 import { cliCommand } from "../../model/commands.ts";
+import { Absent } from "../../parts/absent.tsx";
 
 const Canvas = lazy(async () => (await import("./canvas.tsx")).Canvas);
 const CallTable = lazy(async () => (await import("./calls.tsx")).CallTable);
@@ -42,7 +43,6 @@ export function Page(): JSX.Element {
   const target = useTarget();
   const { graph, awaited, hasRates, lacks } = useGraph();
   const search = useSearch(fields);
-  const isFiltered = awaited.freshness.value.isFiltered;
 
   return (
     <>
@@ -62,14 +62,12 @@ export function Page(): JSX.Element {
             <Views graph={graph} search={search} hasRates={hasRates} />
           ) : (
             <div class="panel">
-              {isFiltered ? (
-                words.noneSeen
-              ) : (
+              <Absent>
                 <EmptyHint
                   text={words.none}
                   command={`${example} && ${cliCommand({ ...target, datacenter: "" }, "services register")} web.hcl`}
                 />
-              )}
+              </Absent>
             </div>
           )
         }

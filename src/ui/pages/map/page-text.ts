@@ -7,7 +7,6 @@ export const text = messages({
     size: (services: number, calls: number) =>
       `${plural(services, "service", "services")}, ${plural(calls, "call", "calls")}`,
     none: "No service is in the mesh. Register one with a sidecar proxy:",
-    noneSeen: "No mesh services are visible to this token.",
     views: "Filter and view",
     all: "All",
     problems: "Problems",
@@ -22,7 +21,6 @@ export const text = messages({
     hint: "名称、web|api（任一）、tag:v2、status:critical",
     size: (services: number, calls: number) => `${services} 个服务，${calls} 条调用`,
     none: "网格中还没有服务。注册一个带 sidecar 代理的服务：",
-    noneSeen: "此令牌看不到任何网格服务。",
     views: "筛选和视图",
     all: "全部",
     problems: "问题",

@@ -17,6 +17,7 @@ import { EditDialog } from "../../writes/edit-form.tsx";
 import { deletionOf } from "../../writes/resource.ts";
 import { useEdit } from "../../writes/use-edit.ts";
 import { LinkPicker } from "../acl/link-picker.tsx";
+import { isManagedByKubernetes, type Metadata } from "../../model/external-source.ts";
 import { resources, text as listText } from "./text.ts";
 
 const text = messages({
@@ -105,6 +106,9 @@ export function RowActions({ row }: { readonly row: NamespaceRow }): JSX.Element
   );
 }
 
+/** `config sync` manages no namespaces, so their `managed-by` is not its mark. */
+const managedMetaOf = ({ Meta }: NamespaceRow): Metadata => (isManagedByKubernetes(Meta) ? Meta : undefined);
+
 function toFields({ Name, Description, ACLs, Quota }: NamespaceRow): NamespaceFields {
   return {
     Name,
@@ -156,7 +160,7 @@ function NamespaceDialog({ row }: { readonly row: NamespaceRow }): JSX.Element {
       title={isNew ? words.create : words.editTitle(row.Name)}
       isPossible={value.Name.trim() !== ""}
     >
-      <ManagedWarning meta={row.Meta} />
+      <ManagedWarning meta={managedMetaOf(row)} />
       {isNew ? (
         <TextField label={words.name} value={value.Name} onChange={(Name) => change({ Name })} />
       ) : null}
@@ -207,7 +211,7 @@ function DeleteNamespace({ row }: { readonly row: NamespaceRow }): JSX.Element {
   return (
     <DeleteDialog writer={deletionOf(namespace)} target={row} isPossible={typed.trim() === row.Name}>
       <p>{words.deleteWhy}</p>
-      <ManagedWarning meta={row.Meta} />
+      <ManagedWarning meta={managedMetaOf(row)} />
       <TextField label={words.typeName(row.Name)} value={typed} onChange={setTyped} />
     </DeleteDialog>
   );

@@ -21,6 +21,7 @@ import { lazy, useLazyModule } from "../../parts/lazy.ts";
 import { useDns, useIsOwnDatacenter, useTarget } from "../../parts/hooks/use-target.ts";
 import { text } from "./text.ts";
 import { usePageStyle } from "../../parts/page-style.ts";
+import { Absent } from "../../parts/absent.tsx";
 import barsStyle from "../../style/bars.css" with { type: "text" };
 
 const HealthHistory = lazy(async () => (await import("../../parts/health/health-history.tsx")).HealthHistory);
@@ -56,7 +57,8 @@ export function Page({ route }: { readonly route: Route }): JSX.Element {
   const { router } = useUi();
   const details = useLive(nodeOf(name, peer));
   const checks = useLive(checksOf(name, peer));
-  const [known, knownChecks] = [details.value.value, checks.value.value];
+  const known = details.freshness.value.problem?.kind === "missing" ? undefined : details.value.value;
+  const knownChecks = checks.value.value;
   const path = apiHref("GET /v1/health/node/{node}", { node: name });
 
   return (
@@ -143,7 +145,7 @@ function NodeTabs({
 function NodeChecks({ checks }: { readonly checks: readonly Check[] }): JSX.Element {
   const { router } = useUi();
   const peer = usePeer();
-  return (
+  const list = (
     <CheckList
       checks={checks}
       ownerOf={({ ServiceName, ServiceID, Node }) =>
@@ -159,6 +161,7 @@ function NodeChecks({ checks }: { readonly checks: readonly Check[] }): JSX.Elem
       }
     />
   );
+  return checks.length === 0 ? <Absent>{list}</Absent> : list;
 }
 
 function Content({ tab, found }: { readonly tab: TabName; readonly found: NodeInfo }): JSX.Element {
@@ -227,7 +230,9 @@ function RoundTrips({ node }: { readonly node: string }): JSX.Element {
       {(places) => {
         const trips = roundTripsFrom(node, places);
         return trips.length === 0 ? (
-          <p class="panel">{words.noTrips}</p>
+          <div class="panel">
+            <Absent>{words.noTrips}</Absent>
+          </div>
         ) : (
           <ul class="bars">
             {trips.map((trip) => (

@@ -28,6 +28,7 @@ import { useDraft } from "../../writes/use-draft.ts";
 import { useWrite, type Perform } from "../../writes/use-write.ts";
 import { WriteButton } from "../../writes/write-button.tsx";
 import { WriteDialog } from "../../writes/write-dialog.tsx";
+import { Loaded } from "../../parts/loaded.tsx";
 import { exportText } from "./export-text.ts";
 import { meshWrite } from "./permissions.ts";
 
@@ -87,6 +88,8 @@ export function ExportedServices({ peering }: { readonly peering: PeeringRow }):
       </WriteDialog>,
     ),
   );
+
+  if (isThere && entry.value.value === undefined) return <Loaded live={entry}>{() => null}</Loaded>;
 
   return (
     <>

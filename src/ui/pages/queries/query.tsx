@@ -44,7 +44,9 @@ function KnownQuery({ id }: { readonly id: string }): JSX.Element {
     <>
       <PageTitle title={name}>
         <span class="gap" />
-        {query === undefined ? null : <DeleteQuery query={query} />}
+        {query === undefined || live.freshness.value.problem?.kind === "missing" ? null : (
+          <DeleteQuery query={query} />
+        )}
         <CopyCommands
           commands={{
             curl: curlCommand(target, apiHref("GET /v1/query/{id}/execute", { id })),
@@ -52,7 +54,7 @@ function KnownQuery({ id }: { readonly id: string }): JSX.Element {
           }}
         />
       </PageTitle>
-      <Loaded live={live} missing={words.missing}>
+      <Loaded live={live} missing={words.missing} keepsDeleted>
         {(stored) => <RunnableQuery stored={stored} />}
       </Loaded>
     </>

@@ -12,6 +12,7 @@ import {
   countInstances,
   groupInstances,
   type InstanceRow,
+  sidecarFailureLookup,
 } from "../../model/health/instances.ts";
 import { Since } from "../../parts/age.tsx";
 import { CommandLine } from "../../parts/command-line.tsx";
@@ -34,6 +35,8 @@ import { renderCount } from "../../text/language.ts";
 import { InstanceList } from "./instance-list.tsx";
 import { text } from "./text.ts";
 import { hasPrometheus } from "../../model/metrics-provider.ts";
+import { Absent } from "../../parts/absent.tsx";
+import { useMeshEndpoints } from "../../parts/hooks/use-mesh-endpoints.ts";
 
 const DashboardLink = lazy(async () => (await import("./dashboard-link.tsx")).DashboardLink);
 const SourceFact = lazy(async () => (await import("../instance/source-fact.tsx")).SourceFact);
@@ -63,7 +66,8 @@ export function Page({ route }: { readonly route: Route }): JSX.Element {
   const live = useLive(instancesOf(service, peer));
   const found = live.value.value;
   const { value, goneAtMs } = useLastKnown(`${peer} ${service}`, found?.length === 0 ? undefined : found);
-  const rows = value === undefined ? undefined : arrangeInstances(value);
+  const failureOf = sidecarFailureLookup(useMeshEndpoints(service));
+  const rows = value === undefined ? undefined : arrangeInstances(value, failureOf);
   const hasSidecars = peer === "" && value?.[0]?.Service.Kind === "";
 
   return (
@@ -88,7 +92,7 @@ export function Page({ route }: { readonly route: Route }): JSX.Element {
         {() =>
           rows === undefined ? (
             <>
-              <Missing service={service} isHidden={live.freshness.value.isFiltered} />
+              <Missing service={service} />
               <RedirectChain service={service} />
             </>
           ) : (
@@ -245,22 +249,17 @@ function Views({
   );
 }
 
-function Missing({
-  service,
-  isHidden,
-}: {
-  readonly service: string;
-  readonly isHidden: boolean;
-}): JSX.Element {
+function Missing({ service }: { readonly service: string }): JSX.Element {
   const words = useText(text);
   const { router } = useUi();
   const target = useTarget();
-  if (isHidden) return <p class="panel">{words.hidden}</p>;
   return (
     <div class="panel">
-      <p class="panel-title">{words.missing}</p>
-      <p>{words.missingWhy}</p>
-      <CommandLine command={cliCommand(target, "services register", [`-name=${service}`, "-port=8080"])} />
+      <Absent isObject>
+        <p class="panel-title">{words.missing}</p>
+        <p>{words.missingWhy}</p>
+        <CommandLine command={cliCommand(target, "services register", [`-name=${service}`, "-port=8080"])} />
+      </Absent>
       <p>
         <a href={router.href({ page: "services" })}>{words.all}</a>
       </p>

@@ -36,8 +36,6 @@ export const text = messages({
     only: (trait: string, value: string) => `${trait}: ${value}`,
     take: (word: string) => `Remove ${word}`,
     missing: "This service has no registered instances.",
-    hidden:
-      "This token may not see the instances of this service. That requires service:read, and node:read on their nodes.",
     missingWhy: "Check the name, or register an instance:",
     absent: (view: string) => `No data for “${view}”.`,
     all: "All services",
@@ -79,7 +77,6 @@ export const text = messages({
     only: (trait: string, value: string) => `${trait}：${value}`,
     take: (word: string) => `移除 ${word}`,
     missing: "此服务没有已注册的实例。",
-    hidden: "此令牌无权查看该服务的实例。需要 service:read，以及对其节点的 node:read 权限。",
     missingWhy: "请检查名称，或注册一个实例：",
     absent: (view: string) => `“${view}”没有数据。`,
     all: "全部服务",

@@ -77,11 +77,7 @@ export function Page(): JSX.Element {
         <SearchField search={search} hint={words.hint} />
       </div>
       <Loaded live={awaited}>
-        {() =>
-          shown === undefined ? null : (
-            <List rows={shown} typed={search.typed} isPartial={live.freshness.value.isFiltered} />
-          )
-        }
+        {() => (shown === undefined ? null : <List rows={shown} typed={search.typed} />)}
       </Loaded>
     </>
   );
@@ -93,13 +89,10 @@ const filtersOf = ({ worst, isDown, summary }: ServiceRow): readonly StatusFilte
 function List({
   rows,
   typed,
-  isPartial,
 }: {
   /** Rows that match the search. */
   readonly rows: readonly ServiceRow[];
   readonly typed: string;
-  /** True if ACLs filtered the results. */
-  readonly isPartial: boolean;
 }): JSX.Element {
   const words = useText(text);
   const { router, language } = useUi();
@@ -122,21 +115,17 @@ function List({
           router.href({ page: "service", service: name }, { peer: summary.PeerName })
         }
         empty={
-          requested === "" ? (
-            <None isPartial={isPartial} />
-          ) : (
-            <NothingFound typed={requested} others={{ status: undefined }} />
-          )
+          requested === "" ? <None /> : <NothingFound typed={requested} others={{ status: undefined }} />
         }
       />
     </div>
   );
 }
 
-function None({ isPartial }: { readonly isPartial: boolean }): JSX.Element {
+function None(): JSX.Element {
   const words = useText(text);
   const target = useTarget();
-  if (isPartial) return <p>{words.noneSeen}</p>;
+
   return (
     <>
       <p class="panel-title">{words.none}</p>
@@ -254,10 +243,12 @@ function State({ row, tag }: { readonly row: ServiceRow; readonly tag: Component
   return (
     <>
       <Changing value={`${health} ${count}`}>
-        <StatusBadge state={isDown ? "critical" : health} {...(isHealthy(row) ? {} : { label })} />
+        <StatusBadge state={isDown ? "critical" : health} {...(isHealthy(row) && !isDown ? {} : { label })} />
       </Changing>
       {tag}
-      {sidecar === undefined || isHealthy(sidecar) || isDown ? null : (
+      {sidecar === undefined ||
+      isHealthy(sidecar) ||
+      (isDown && count >= row.total && !isHealthy(row)) ? null : (
         <a
           class="sidecar"
           tabIndex={-1}

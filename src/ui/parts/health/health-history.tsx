@@ -3,6 +3,7 @@ import type { JSX } from "preact";
 import type { HealthHistory as History, Transition } from "../../../client/catalog/health-history.ts";
 import type { Check } from "../../../client/catalog/rows.ts";
 import { splitHoldNotice } from "../../../domain/hold-notice.ts";
+import type { Need } from "../../data/live.ts";
 import { historyOf, type HistoryScope } from "../../data/sources/health-history.ts";
 import type { HealthStatus } from "../../model/health/health.ts";
 import { timelinesOf, type Period } from "../../model/health/timeline.ts";
@@ -19,6 +20,7 @@ import { useState } from "preact/hooks";
 import { clockFormat } from "../../text/clock-time.ts";
 import { TimeAxis } from "../charts/time-axis.tsx";
 import "../charts/common-modules.ts";
+import { Absent } from "../absent.tsx";
 
 const text = messages({
   en: {
@@ -56,6 +58,13 @@ interface Props {
   readonly checks: readonly Check[];
 }
 
+function needsOf({ service, node }: HistoryScope): readonly Need[] {
+  return [
+    { Resource: "service", Segment: service ?? "" },
+    { Resource: "node", Segment: node ?? "" },
+  ];
+}
+
 export function HealthHistory({ scope, checks }: Props): JSX.Element {
   const words = useText(text);
   const live = useLive(historyOf(scope));
@@ -64,7 +73,9 @@ export function HealthHistory({ scope, checks }: Props): JSX.Element {
     <Loaded live={live} missing={words.unsupported}>
       {(history) =>
         history.transitions.length === 0 ? (
-          <p class="panel">{history.isRecording ? words.none : words.off}</p>
+          <div class="panel">
+            {history.isRecording ? <Absent needs={needsOf(scope)}>{words.none}</Absent> : words.off}
+          </div>
         ) : (
           <div class="health-history">
             <Timelines scope={scope} checks={checks} history={history} />

@@ -38,7 +38,7 @@ export function LastInstanceWarning({
 }): JSX.Element | null {
   const words = useText(text);
   const live = useLive(instancesOf(service, ""));
-  const all = live.value.value?.map(toInstanceRow);
+  const all = live.value.value?.map((one) => toInstanceRow(one));
   if (all === undefined) return null;
   const rest = all.filter((row) => !leaving.some(({ node, id }) => node === row.node && id === row.id));
   const { isFiltered } = live.freshness.value;

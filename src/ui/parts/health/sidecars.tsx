@@ -1,12 +1,7 @@
 /** Failures of a service's sidecars, which the service's own checks do not show. */
 import type { JSX } from "preact";
-import { toInstance, type Check, type Instance } from "../../../client/catalog/rows.ts";
-import { read } from "../../../client/http/indexed-read.ts";
-import { apiRoute } from "../../../client/http/route.ts";
-import { listOf } from "../../../client/json/reader.ts";
-import type { Source } from "../../data/live.ts";
+import type { Instance } from "../../../client/catalog/rows.ts";
 import { checkOutput } from "../../model/health/faults.ts";
-import { failingCheckOf } from "../../model/health/health.ts";
 import { summarizeOutput } from "../../model/health/reason.ts";
 import { sidecarsOf } from "../../model/health/removal.ts";
 import { useLive } from "../hooks/use-live.ts";
@@ -15,6 +10,8 @@ import { useText, useUi } from "../ui.ts";
 import { renderShare } from "../../text/counts.ts";
 import { messages } from "../../text/language.ts";
 import { useMayBeFiltered } from "../hooks/use-may-be-filtered.ts";
+import { endpointsOf } from "../../data/sources/mesh-endpoints.ts";
+import { isSidecar, sidecarFailureOf } from "../../model/health/instances.ts";
 
 const text = messages({
   en: {
@@ -29,26 +26,11 @@ const text = messages({
   },
 });
 
-function endpointsOf(service: string): Source<readonly Instance[]> {
-  const request = apiRoute("GET /v1/health/connect/{service}", { service });
-  return {
-    key: `mesh endpoints:${service}`,
-    // The topic covers the conventional name, and the refetch any other.
-    topics: [`health:${service}-sidecar-proxy`],
-    refetchMs: 10_000,
-    read: (agent, options) => read(agent, request, { ...options, to: listOf(toInstance) }),
-  };
-}
-
-/** Ignores the checks that repeat the status of the node or the service. */
-const ownFailureOf = ({ Checks }: Instance): Check | undefined =>
-  failingCheckOf(Checks.filter(({ ServiceID, Type }) => ServiceID !== "" && Type !== "alias"));
-
 export function SidecarBadge({ service }: { readonly service: string }): JSX.Element | null {
   const words = useText(text);
   const { language } = useUi();
   const sidecars = (useLive(endpointsOf(service)).value.value ?? []).filter(isSidecar);
-  const count = sidecars.filter(ownFailureOf).length;
+  const count = sidecars.filter(sidecarFailureOf).length;
   if (count === 0) return null;
 
   const share = renderShare({ count, total: sidecars.length, health: "critical" }, language.value);
@@ -58,8 +40,6 @@ export function SidecarBadge({ service }: { readonly service: string }): JSX.Ele
     </p>
   );
 }
-
-const isSidecar = ({ Service }: Instance): boolean => Service.Kind === "connect-proxy";
 
 /** Names the first failing sidecar of a service, or of `only` one instance, with its reason. */
 export function SidecarAlert({
@@ -74,9 +54,9 @@ export function SidecarAlert({
   const live = useLive(endpointsOf(service));
   const isPartial = useMayBeFiltered(live.freshness.value.isFiltered);
   const endpoints = live.value.value ?? [];
-  const failing = (only ? sidecarsOf(only, endpoints) : endpoints.filter(isSidecar)).filter(ownFailureOf);
+  const failing = (only ? sidecarsOf(only, endpoints) : endpoints.filter(isSidecar)).filter(sidecarFailureOf);
   const [first] = failing;
-  const reason = first && ownFailureOf(first);
+  const reason = first && sidecarFailureOf(first);
   if (first === undefined || reason === undefined) return null;
 
   const isOutage = failing.length === endpoints.length && !isPartial;

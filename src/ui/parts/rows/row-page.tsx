@@ -32,12 +32,8 @@ export function RowPage<Row>({
         <span class="gap" />
         {isKnown && !isGone ? tools : null}
       </PageTitle>
-      {isKnown && isGone ? (
-        <p class="banner" role="status">
-          {missing}
-        </p>
-      ) : null}
-      <Loaded live={live} missing={missing}>
+
+      <Loaded live={live} missing={missing} keepsDeleted>
         {children}
       </Loaded>
     </>

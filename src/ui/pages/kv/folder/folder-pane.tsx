@@ -19,6 +19,7 @@ import { ActionButtons, ActionMenu, usePathActions } from "../bulk/path-actions.
 import type { Selection } from "../selection.ts";
 import { useReadOnlyReason } from "../../../parts/hooks/use-read-only-reason.ts";
 import { usePageStyle } from "../../../parts/page-style.ts";
+import { Absent } from "../../../parts/absent.tsx";
 import style from "../../../style/key-panes.css" with { type: "text" };
 import { FolderTable } from "./folder-table.tsx";
 import { text } from "./text.ts";
@@ -106,12 +107,12 @@ function EmptyFolder({
   const words = useText(text);
   const key = `${prefix === "" ? "app/" : prefix}color`;
   const target = useTarget();
-  // A token without write access may lack read access too, so the folder need not be empty.
-  if (isReadOnly) return <p class="panel">{words.noneSeen}</p>;
   return (
     <div class="panel empty-folder">
-      <p>{prefix === "" ? words.none : words.nothingHere}</p>
-      <CommandLine command={cliCommand(target, "kv put", { names: [key, "blue"] })} />
+      <Absent>
+        <p>{prefix === "" ? words.none : words.nothingHere}</p>
+        {isReadOnly ? null : <CommandLine command={cliCommand(target, "kv put", { names: [key, "blue"] })} />}
+      </Absent>
     </div>
   );
 }

@@ -1,5 +1,5 @@
 /** Parts shared by a key's history and a folder's deleted keys. */
-import type { JSX } from "preact";
+import type { ComponentChildren, JSX } from "preact";
 import type { KvChange } from "../../../../client/kv/history.ts";
 import { mirrorOfAccessor } from "../../../../domain/mirrors.ts";
 import { Age } from "../../../parts/age.tsx";
@@ -8,6 +8,7 @@ import { useText, useUi } from "../../../parts/ui.ts";
 import { historyPurge } from "../../../writers/key-history.ts";
 import { WriteDialog } from "../../../writes/write-dialog.tsx";
 import { authorOf } from "../last-change.tsx";
+import { Absent } from "../../../parts/absent.tsx";
 import { text } from "./text.ts";
 
 /** Explains why there is no history: `empty` if it is being recorded. */
@@ -19,16 +20,17 @@ export function NoHistory({
   readonly empty: string;
 }): JSX.Element {
   const words = useText(text);
-  const reasons: Readonly<Record<string, string>> = {
-    on: empty,
-    changes: empty,
+  const none = <Absent>{empty}</Absent>;
+  const reasons: Readonly<Record<string, ComponentChildren>> = {
+    on: none,
+    changes: none,
     off: words.off,
     "mixed-cluster": words.mixed,
   };
   return (
-    <p class="panel quiet">
+    <div class="panel quiet">
       <Icon name="history" /> {reasons[recording] ?? words.unsupported}
-    </p>
+    </div>
   );
 }
 

@@ -1,5 +1,6 @@
 /** Sliders for the weights of a service's splitter. */
 import type { JSX } from "preact";
+import { useEffect } from "preact/hooks";
 import * as wireChain from "../../../../wire/structs/config/chain.ts";
 import { anyObject, text as textOf } from "../../../../client/json/reader.ts";
 import type { JsonRecord } from "../../../../client/json/shape.ts";
@@ -16,6 +17,7 @@ import { trafficSplit } from "../../../writers/traffic-split.ts";
 import { WriteDialog } from "../../../writes/write-dialog.tsx";
 import { TargetHealth } from "./target-health.tsx";
 import { withRelativeNames } from "../../../model/mesh/relative-names.ts";
+import { isSameValue } from "../../../writes/use-draft.ts";
 
 const text = messages({
   en: {
@@ -100,7 +102,16 @@ function Sliders({ stored }: { readonly stored: JsonRecord }): JSX.Element {
   const words = useText(text);
   const { dialogs, drafts } = useUi();
   const slot = drafts.slot<Draft>("traffic split");
-  const draft = slot.get();
+  const typed = slot.get();
+  // A save whose response was lost leaves a draft that equals the stored weights.
+  const isStored = isSameValue(
+    typed?.weights,
+    toSplitter(stored).Splits.map(({ Weight }) => Weight),
+  );
+  useEffect(() => {
+    if (isStored) slot.set(undefined);
+  }, [isStored]);
+  const draft = isStored ? undefined : typed;
 
   const base = draft?.base ?? stored;
   const { Name: service, Splits: splits, Meta } = useSplitter(base);

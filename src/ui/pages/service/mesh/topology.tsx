@@ -28,6 +28,7 @@ import { IntentionToggle } from "./intention-toggle.tsx";
 import { useStatus } from "./use-status.ts";
 import { text } from "./topology-text.ts";
 import { serviceHref } from "../../../parts/service-href.ts";
+import { Absent } from "../../../parts/absent.tsx";
 
 const Traffic = lazy(async () => (await import("./traffic.tsx")).Traffic);
 
@@ -159,7 +160,9 @@ function Side({
     <section class={`topology-${side}`}>
       <h2>{words[side]}</h2>
       {known.length + beyond.length === 0 ? (
-        <p class="quiet">{side === "callers" ? words.noCallers : words.noCalled}</p>
+        <Absent>
+          <p class="quiet">{side === "callers" ? words.noCallers : words.noCalled}</p>
+        </Absent>
       ) : (
         list(known, beyond)
       )}
