@@ -5,7 +5,7 @@
 import type { WriteTarget } from "../../wire/rpc/method.ts";
 import { commonTree, sharesKey } from "../../wire/rpc/writes/write-targets.ts";
 
-/** Beyond these, the recorded targets give way to their common prefix. Each tree is compared with all keys of a batch. */
+/** Beyond these, only the targets' common prefix is kept. Each tree is compared with all keys of a batch. */
 const recordedMax = { targets: 4096, trees: 8, characters: 256 * 1024 } as const;
 
 export interface Announcement extends Disposable {
