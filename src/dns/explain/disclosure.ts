@@ -28,6 +28,7 @@ export function requireTarget(caller: Authorizer, { Lookup, Subject, ...where }:
 interface Caller {
   readonly token: string;
   readonly authorizer: Authorizer;
+  readonly hasAcls: boolean;
 }
 
 /** The fields that widen a catalog read. */
@@ -38,17 +39,18 @@ interface Scope {
   readonly Ingress?: boolean;
 }
 
-/** Tests whether the caller may read any possible reply. Another datacenter may apply other policies to the token. */
+/** Tests whether the caller may read any possible reply. In another datacenter, its token may have other rights. */
 export function readsAll(
-  { authorizer }: Caller,
+  { authorizer, hasAcls }: Caller,
   {
     method,
     request,
   }: { readonly method: Pick<RpcMethod<unknown, unknown>, "name" | "namespace">; readonly request: Scope },
   datacenter: string,
 ): boolean {
+  if (request.Datacenter !== datacenter) return !hasAcls;
   if (authorizer.isUnlimited) return true;
-  if (request.Datacenter !== datacenter || request.Connect === true || request.Ingress === true) return false;
+  if (request.Connect === true || request.Ingress === true) return false;
   const here = peerAuthorizer(probing(authorizer).in(method.namespace ?? ""), request.PeerName ?? "");
   if (!here.mayAll("node:read", "")) return false;
   if (method.name === catalogNodeServices.name) return true;

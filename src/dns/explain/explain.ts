@@ -92,7 +92,9 @@ export async function explainName(
     Rcode: rcodeName(response.rcode),
     Answers: response.answers.map(recordText).toSorted(),
     NegativeTTL: response.authority.find(({ data }) => data.kind === "SOA")?.ttl ?? 0,
-    IsPartial: first !== undefined && !readsAll(request, first, settings.datacenter),
+    IsPartial:
+      first !== undefined &&
+      !readsAll({ ...request, hasAcls: deps.access !== undefined }, first, settings.datacenter),
     Causes: deps.addresses.length === 0 ? [cause("no-listener"), ...causes] : causes,
   };
 }
@@ -106,7 +108,7 @@ async function resolveThrice(
     recordRun(through, question, (recording) => resolverFor(recording, token));
   const narrowing = { rpc, datacenter: settings.datacenter, slicer: clock.slicer };
   const withDnsToken = (through: Rpc): Promise<Run> =>
-    run(narrowedRpc(through, request, narrowing), tokens.dns);
+    run(narrowedRpc(through, { ...request, hasAcls: access !== undefined }, narrowing), tokens.dns);
 
   // Equal runs would differ only by a concurrent change, which is no cause.
   const direct = withDnsToken(rpc);
