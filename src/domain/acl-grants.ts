@@ -31,6 +31,8 @@ export function diffGrants(before: readonly Grant[], after: readonly Grant[]): G
 
 /** Characters of the grants of one change. The FSM applies this limit. */
 const grantsLengthMax = 32 * 1024;
+/** Counted for each grant, so that thousands of empty ones do not fit. */
+const grantOverhead = 24;
 
 /** Drops the grants beyond the limit, the unchanged ones first. */
 export function cutGrants({
@@ -39,7 +41,8 @@ export function cutGrants({
   Kept,
 }: GrantChanges): GrantChanges & { readonly IsCut: boolean } {
   let length = 0;
-  const fits = ({ Value, ID }: Grant): boolean => (length += Value.length + ID.length) <= grantsLengthMax;
+  const fits = ({ Value, ID }: Grant): boolean =>
+    (length += grantOverhead + Value.length + ID.length) <= grantsLengthMax;
   return {
     Added: Added.filter(fits),
     Removed: Removed.filter(fits),

@@ -10,6 +10,9 @@ import type { Infer } from "../../wire/schema/codec.ts";
 type TimelineFields = Pick<Infer<typeof AclPolicyBatchSet>, "Stamp" | "RuleChanges">;
 type RuleChanges = TimelineFields["RuleChanges"];
 
+/** No namespace has a longer name. Each line of a block repeats it. */
+const blockNameLengthMax = 64;
+
 /** Without a stamp, nothing records the rules. */
 export function stampWithRules(Stamp: TimelineFields["Stamp"], changes: RuleChanges): TimelineFields {
   return { Stamp, RuleChanges: Stamp ? changes : undefined };
@@ -36,7 +39,7 @@ function* linesOf(source: string, honorsBlocks: boolean): SlicedWork<Grant[] | u
     const { rules, blocks = [] } = yield* parseStoredRulesSliced(source, honorsBlocks);
     yield* forEachSliced(rules, (rule) => add(renderRule(rule)));
     for (const block of blocks) {
-      const head = `namespace${block.isPrefix ? "_prefix" : ""} ${JSON.stringify(block.name)}`;
+      const head = `namespace${block.isPrefix ? "_prefix" : ""} ${JSON.stringify(block.name.slice(0, blockNameLengthMax))}`;
       if (block.level !== undefined) add(`${head} { policy = "${block.level}" }`);
       yield* forEachSliced(block.rules, (rule) => add(`${head} { ${renderRule(rule)} }`));
     }

@@ -323,6 +323,61 @@ test("logins evict no other object's change, no person's token and no other meth
   ]);
 });
 
+test("huge changes evict no small one", async () => {
+  const world = await World.start();
+  await world.ok("PUT acl/policy", { Name: "small", Rules: readsApp });
+  const Datacenters = Array.from({ length: 45_000 }, () => "");
+  for (let at = 0; at < 40; at += 1) {
+    const { SecretID } = await world.ok("PUT acl/token", managing);
+    await world.ok(
+      "PUT acl/policy",
+      { Name: `big${100 + at}`, Datacenters: Datacenters.slice(at && 43_000) },
+      SecretID,
+    );
+  }
+  expect(await world.events("kind=acl&search=big100")).toEqual([]);
+  expect(await world.events("kind=acl&search=small")).toHaveLength(1);
+  expect(await world.events("kind=acl&search=big139")).toMatchObject([{ IsCut: true }]);
+});
+
+test("the writes of logins count toward their auth method", async () => {
+  const world = await World.start();
+  await world.addMethod("ci");
+  await world.ok("PUT acl/role", { Name: "admin", ...managing });
+  await world.ok("PUT acl/binding-rule", { AuthMethod: "ci", BindType: "role", BindName: "admin" });
+  for (const Name of ["kept", "kept-too"]) await world.ok("PUT acl/token", { Name, ...managing });
+  await world.ok("PUT acl/token", { Name: "job" }, (await world.logIn("ci")).SecretID);
+
+  const log = tokenChanges.write(world.store);
+  const model = log.last ?? AclChange.zero;
+  for (let at = 0; at < 8000; at += 1)
+    log.append({ ...model, Stamp: { ...model.Stamp, AccessorID: String(at) } });
+  expect(await world.events("kind=acl&search=kept")).toHaveLength(2);
+});
+
+test("a tenant that reuses the accessor ID of a login keeps its own name", async () => {
+  const world = await World.start();
+  await world.addMethod("sso");
+  const { AccessorID, SecretID } = await world.logIn("sso");
+  await world.ok("POST acl/logout", "", SecretID);
+  await world.ok("PUT namespace", { Name: "team" });
+  const Policies = [{ Name: "namespace-management" }];
+  const own = await world.ok("PUT acl/token?ns=team", { AccessorID, Name: "teams-own", Policies });
+  await world.ok("PUT acl/policy?ns=team", { Name: "wide" }, own.SecretID);
+  await world.ok(`DELETE acl/token/${AccessorID}?ns=team`);
+  expect(await world.events("kind=acl&ns=team&search=wide")).toMatchObject([{ Author: "teams-own" }]);
+});
+
+test("the rules of a block repeat only the start of a long name", async () => {
+  const world = await World.start();
+  await world.ok("PUT acl/policy", {
+    Name: "long",
+    Rules: `namespace "${"n".repeat(9000)}" { ${readsApp} }`,
+  });
+  const [{ After } = {}] = await world.events("kind=acl&search=long");
+  expect(After?.map(({ Value }) => Value)).toEqual([`namespace "${"n".repeat(64)}" { ${readsApp} }`]);
+});
+
 test("the deletion of an auth method records its rules and tokens, in slices", async () => {
   const world = await World.start();
   await world.addMethod("sso");

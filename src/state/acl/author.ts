@@ -35,10 +35,17 @@ function tokenAuthor(scope: Scope, accessorId: string, index: number): Author | 
   };
   if (token !== undefined && token.CreateIndex <= index) return live;
 
-  for (const owner of [scope.cluster, scope]) {
-    const entry = tokenChanges.read(owner.unwatched("a deletion keeps the name")).tokenAt(accessorId, index);
-    if (entry === undefined) continue;
-    return { label: entry.Name, privateTo: entry.IsLabel ? owner.namespace : undefined };
+  // An accessor ID may have moved between the namespaces, and then the later token had it.
+  const [last] = [scope.cluster, scope]
+    .flatMap((owner) => {
+      const entry = tokenChanges
+        .read(owner.unwatched("a deletion keeps the name"))
+        .tokenAt(accessorId, index);
+      return entry === undefined ? [] : { entry, owner };
+    })
+    .toSorted((one, other) => other.entry.CreateIndex - one.entry.CreateIndex);
+  if (last !== undefined) {
+    return { label: last.entry.Name, privateTo: last.entry.IsLabel ? last.owner.namespace : undefined };
   }
   // A secondary datacenter accepts a token before it has replicated it.
   return live;

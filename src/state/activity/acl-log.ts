@@ -19,9 +19,16 @@ function bytesOfGrants(grants: readonly Grant[] | null): number {
   return bytes;
 }
 
-export function bytesOfAclChange({ ID, Name, AuthMethod, Added, Removed, Kept }: AclChange): number {
+export function bytesOfAclChange(entry: AclChange): number {
+  const { ID, Name, AuthMethod, AuthorMethod, Added, Removed, Kept } = entry;
   const grants = bytesOfGrants(Added) + bytesOfGrants(Removed) + bytesOfGrants(Kept);
-  return overheadBytes + 2 * (ID.length + Name.length + AuthMethod.length) + grants;
+  return overheadBytes + 2 * (ID.length + Name.length + AuthMethod.length + AuthorMethod.length) + grants;
+}
+
+/** Each login has an accessor ID of its own, so logins and their writes count toward their auth method. */
+function groupOf({ AuthMethod, AuthorMethod, Stamp }: AclChange): string {
+  if (AuthMethod !== "") return `method ${AuthMethod}`;
+  return AuthorMethod === "" ? Stamp.AccessorID : `logins of ${AuthorMethod}`;
 }
 
 class AclLog extends HistoryLog<AclChange> {
@@ -66,19 +73,19 @@ class AclLog extends HistoryLog<AclChange> {
     return super.replace(entries);
   }
 
-  /** Groups the entries by auth method, or else by author, and evicts the oldest of the largest group. */
+  /** Evicts the oldest entries of the largest groups. */
   retained(entries: readonly AclChange[], bytesMax = Infinity): AclChange[] {
     const groups = new Map<string, number>();
     const ranked = entries.toReversed().map((entry) => {
-      const group = entry.AuthMethod === "" ? entry.Stamp.AccessorID : `method ${entry.AuthMethod}`;
+      const group = groupOf(entry);
       const bytes = this.bytesOf(entry);
-      const newerBytes = groups.get(group) ?? 0;
-      groups.set(group, newerBytes + bytes);
-      return { entry, bytes, newerBytes, isRetained: false };
+      const groupBytes = (groups.get(group) ?? 0) + bytes;
+      groups.set(group, groupBytes);
+      return { entry, bytes, groupBytes, isRetained: false };
     });
 
     let bytesLeft = bytesMax;
-    for (const one of ranked.toSorted((a, b) => a.newerBytes - b.newerBytes)) {
+    for (const one of ranked.toSorted((a, b) => a.groupBytes - b.groupBytes)) {
       bytesLeft -= one.bytes;
       if (bytesLeft < 0) break;
       one.isRetained = true;

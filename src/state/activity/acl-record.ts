@@ -6,6 +6,7 @@ import type { Encoded } from "../../wire/schema/encoded.ts";
 import type { AclAuthMethod, AclBindingRule, AclPolicy, AclRole, AclToken } from "../../wire/structs/acl.ts";
 import type { AclChange, AclRuleChanges } from "../../wire/structs/activity/records.ts";
 import { labelOfToken } from "../acl/author.ts";
+import { aclTokens } from "../acl/tables.ts";
 import type { RaftIndexes } from "../store/encoded-rows.ts";
 import type { Scope } from "../store/scope.ts";
 import * as grants from "./acl-grants.ts";
@@ -86,6 +87,7 @@ function entryOf<T extends RaftIndexes>(
     Name: shortened(Name),
     IsLabel,
     AuthMethod,
+    AuthorMethod: authorMethodOf(scope, Stamp),
     CreateIndex: row.CreateIndex,
     Fields,
     Added,
@@ -93,6 +95,13 @@ function entryOf<T extends RaftIndexes>(
     Kept,
     IsCut,
   };
+}
+
+function authorMethodOf(scope: Scope, { AccessorID }: ChangeStamp): string {
+  if (AccessorID === "") return "";
+  const key = AccessorID.toLowerCase();
+  const author = aclTokens.table.get(scope.cluster, key) ?? aclTokens.table.get(scope, key);
+  return unlessThrown(DecodeError, () => author?.get("AuthMethod")) ?? "";
 }
 
 function operationOf({ Cause }: ChangeStamp, { before, after }: Change<unknown>): string {

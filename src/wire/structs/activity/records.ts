@@ -57,6 +57,8 @@ export const AclChange = struct("ACLChange", {
   IsLabel: field(bool, emptyWire),
   /** Only for a token. */
   AuthMethod: field(str, emptyWire),
+  /** The auth method of the author's token. */
+  AuthorMethod: field(str, emptyWire),
   CreateIndex: uint,
   Fields: field(list(str), emptyWire),
   ...grantChanges,
