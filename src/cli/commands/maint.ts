@@ -60,7 +60,14 @@ async function noteDrains(
 }
 
 /** A word that continues no reason and is no switch's value may name a service. Ignoring it would select the node. */
-function refuseServiceWord([word = ""]: readonly string[]): void {
+function refuseServiceWord(context: {
+  readonly flags: Readonly<Record<"enable" | "disable", boolean> & Record<"reason" | "service", string>>;
+  readonly args: readonly string[];
+}): void {
+  const { enable, disable, reason, service } = context.flags;
+  if (!(enable || disable) || reason !== "" || service !== "") return;
+  // Reading the arguments ends the warning about ignored words.
+  const [word = ""] = context.args;
   if (word === "" || word.startsWith("-") || /^(?:true|false)$/iu.test(word)) return;
   throw new CommandFailure(
     "Error: this command takes only options, so nothing was changed. Select a service with -service=ID.",
@@ -102,7 +109,7 @@ mode. A drain is separate: "services drain" works through any agent, and only "s
     if (isJson && (enable || disable)) {
       throw new CommandFailure("Cannot specify -format=json with -enable or -disable");
     }
-    if ((enable || disable) && reason === "" && service === "") refuseServiceWord(context.args);
+    refuseServiceWord(context);
 
     const client = await connect(context);
     if (!enable && !disable) {

@@ -350,8 +350,9 @@ test("the writes of logins count toward their auth method", async () => {
 
   const log = tokenChanges.write(world.store);
   const model = log.last ?? AclChange.zero;
-  for (let at = 0; at < 8000; at += 1)
+  for (let at = 0; at < 8000; at += 1) {
     log.append({ ...model, Stamp: { ...model.Stamp, AccessorID: String(at) } });
+  }
   expect(await world.events("kind=acl&search=kept")).toHaveLength(2);
 });
 
