@@ -33,7 +33,7 @@ test("seeded histories keep their packets, effects, log lines and snapshot files
     358 member failed
     1558 member join
     134 member leave
-    141 member reap
+    143 member reap
     140 member update
     101 nameVote
     419 query
@@ -48,6 +48,6 @@ test("seeded histories keep their packets, effects, log lines and snapshot files
     300 start
     14700 step
     768 userEvent
-    8d439570e267f6cc"
+    7da23acd587760b7"
   `);
 }, 120_000);

@@ -33,7 +33,10 @@ export class IntentChannel {
     this.#departure = departure;
     this.channel = new Channel<Intent>(queues, {
       queue: "intent",
-      admit: ({ body }) => members.isLatestIntent(body.Node, body.LTime),
+      // Each push/pull raises the time of a member that has left, so a fresh prune may carry an earlier one.
+      admit: ({ kind, body }) =>
+        members.isLatestIntent(body.Node, body.LTime) ||
+        (kind === "leave" && body.Prune && members.hasLeft(body.Node)),
       deliver: (intent) => this.#deliver(intent),
     });
   }

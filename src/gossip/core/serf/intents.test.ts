@@ -21,3 +21,30 @@ test("a node that missed its force-leave refutes it on return, also for members 
   expect(statuses(c)).toMatchObject({ b: "alive" });
   expect(statuses(a)).toMatchObject({ b: "alive" });
 });
+
+test.each([
+  ["has left", undefined],
+  ["has rejoined", "alive"],
+  ["has announced its return", "left"],
+])("a prune that push/pulls have outdated removes a member only if it has left: it %s", (_, status) => {
+  const pool = new TestPool(serfCodec);
+  const [a, b, c, gone] = pool.startAll("a", "b", "c", "gone");
+  if (a === undefined || b === undefined || c === undefined || gone === undefined) {
+    throw new Error("no nodes");
+  }
+  gone.serf.beginLeave();
+  pool.settle();
+  pool.kill(gone);
+  // Each raises the status time of the member, which a does not witness.
+  pool.exchange(b, c);
+  pool.exchange(b, c);
+  if (status === "alive") for (const node of [b, c]) pool.meet(node, gone);
+  if (status === "left") {
+    const join = serfCodec.encode({ kind: "join", body: { LTime: 9, Node: "gone" } });
+    for (const { serf } of [b, c]) serf.userMessage(join, monotonicMs(pool.nowMs));
+  }
+
+  a.serf.forceLeave({ requestId: 1, node: "gone", prune: true });
+  pool.pass(10_000);
+  expect([b, c].map((node): unknown => statuses(node)["gone"])).toEqual([status, status]);
+});

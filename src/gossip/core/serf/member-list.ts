@@ -16,6 +16,7 @@ interface Row {
   member: Member;
   /** Lamport time of the latest intent. */
   intentTime: number;
+  intentKind: "join" | "leave" | undefined;
   /** Time at which the member went down, or began to leave. A force-leave of a failed member keeps it. */
   sinceMs: number;
   /** Set if the first join event showed the member as leaving. Listeners then need an event when it turns alive. */
@@ -93,6 +94,12 @@ export class MemberList {
     return time > (this.intentTime(name) ?? this.#earlyIntents.get(name)?.time ?? -1);
   }
 
+  /** Returns false for a member whose join intent has overtaken SWIM's report of its return. */
+  hasLeft(name: string): boolean {
+    const row = this.#rows.get(name);
+    return row?.member.status === "left" && row.intentKind === "leave";
+  }
+
   /** Applies a report from SWIM. */
   observe(node: SwimNode, input: "up" | "down" | "updated"): void {
     const row = this.#rows.get(node.name);
@@ -106,12 +113,13 @@ export class MemberList {
     else if (!this.#transition(row, input)) this.#context.log("warn", `Bad state when leave: ${status}`);
   }
 
-  /** Applies an intent that passed `isLatestIntent`. */
+  /** Applies a new intent. */
   applyIntent(name: string, kind: "join" | "leave", time: number): void {
     const row = this.#rows.get(name);
     if (row === undefined) return this.#buffer(name, { kind, time, receivedAtMs: this.#context.nowMs });
 
     row.intentTime = time;
+    row.intentKind = kind;
     if (this.#transition(row, kind) && kind === "join" && row.needsUpdate) {
       row.needsUpdate = false;
       this.#context.push({ kind: "member", event: { kind: "update", member: row.member } });
@@ -163,6 +171,7 @@ export class MemberList {
     const row: Row = {
       member: toMember(this.#context.codec, node, "none"),
       intentTime: early?.time ?? 0,
+      intentKind: early?.kind,
       sinceMs: 0,
       needsUpdate: early?.kind === "leave",
     };
