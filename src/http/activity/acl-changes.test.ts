@@ -117,6 +117,26 @@ test("each change has its author, and the grants before and after", async () => 
   expect(await world.events("kind=acl&search=token+shop")).toHaveLength(2);
 });
 
+test("links to deleted objects do not count as removed", async () => {
+  const world = await World.start();
+  const Policies = [{ ID: (await world.ok("PUT acl/policy", { Name: "p1" })).ID }];
+  const Roles = [{ ID: (await world.ok("PUT acl/role", { Name: "r1" })).ID }];
+  const role = await world.ok("PUT acl/role", { Name: "r2", Policies });
+  const edited = await world.ok("PUT acl/token", { Name: "edited", Policies, Roles });
+  const deleted = await world.ok("PUT acl/token", { Name: "deleted", Policies, Roles });
+  await world.ok(`DELETE acl/policy/${Policies[0]?.ID}`);
+  await world.ok(`DELETE acl/role/${Roles[0]?.ID}`);
+
+  await world.ok(`PUT acl/role/${role.ID}`, { Name: "r2", Description: "new" });
+  await world.ok(`PUT acl/token/${edited.AccessorID}`, { Name: "edited", Description: "new" });
+  await world.ok(`DELETE acl/token/${deleted.AccessorID}`);
+  expect((await world.events()).slice(-3).map((event) => lineOf({ ...event, Author: "" }))).toEqual([
+    "role r2 update Description: [] []",
+    "token edited update Description: [] []",
+    "token deleted delete: [] []",
+  ]);
+});
+
 test("a refused batch leaves no entry, nor does a write beside an older peer", async () => {
   const [world, mixed] = [await World.start(), await World.start({ pool: besideConsulServer })];
   const before = await world.events();

@@ -2,16 +2,7 @@
 import type { Grant } from "../../domain/acl-grants.ts";
 import { renderDuration } from "../../lib/duration.ts";
 import { msOfExact, time } from "../../wire/schema/time.ts";
-import type {
-  AclAuthMethod,
-  AclBindingRule,
-  AclLink,
-  AclPolicy,
-  AclRole,
-  AclToken,
-} from "../../wire/structs/acl.ts";
-import { aclPolicies, aclRoles, type AclTable } from "../acl/tables.ts";
-import type { Scope } from "../store/scope.ts";
+import type { AclAuthMethod, AclBindingRule, AclPolicy, AclRole, AclToken } from "../../wire/structs/acl.ts";
 
 export function grant(Kind: string, Value: string): Grant {
   return { Kind, Value, ID: "" };
@@ -28,17 +19,8 @@ function renderExpiry(end: bigint): string {
   return time.json(Math.max(0, Math.min(msOfExact(end), expiryMaxMs))).slice(1, -1);
 }
 
-/** A row has the names of its links as of its last write, so those of an older row are looked up in `scope`. */
-function linkGrant<T extends AclPolicy | AclRole, Group extends string>(
-  scope: Scope | undefined,
-  [Kind, { table }]: readonly [string, AclTable<T, Group>],
-  { ID, Name }: AclLink,
-): Grant {
-  return { Kind, Value: (scope && table.get(scope, ID.toLowerCase())?.get("Name")) ?? Name, ID };
-}
-
-export function grantsOfRole(role: Omit<AclRole, "ID">, scope: Scope | undefined): Grant[] {
-  const grants = role.Policies?.map((link) => linkGrant(scope, ["policy", aclPolicies], link)) ?? [];
+export function grantsOfRole(role: Omit<AclRole, "ID">): Grant[] {
+  const grants = role.Policies?.map(({ ID, Name }) => ({ Kind: "policy", Value: Name, ID })) ?? [];
   for (const one of role.ServiceIdentities ?? []) {
     if (one !== null) grants.push(grant("service", within(one.ServiceName, one.Datacenters)));
   }
@@ -53,10 +35,10 @@ export function grantsOfRole(role: Omit<AclRole, "ID">, scope: Scope | undefined
   return grants;
 }
 
-export function grantsOfToken(token: AclToken, scope: Scope | undefined): Grant[] {
+export function grantsOfToken(token: AclToken): Grant[] {
   const { Roles, Local, AuthMethod, ExpirationTime } = token;
-  const grants = grantsOfRole(token, scope);
-  for (const link of Roles ?? []) grants.push(linkGrant(scope, ["role", aclRoles], link));
+  const grants = grantsOfRole(token);
+  for (const { ID, Name } of Roles ?? []) grants.push({ Kind: "role", Value: Name, ID });
   if (Local) grants.push(grant("locality", "local"));
   if (AuthMethod !== "") grants.push(grant("auth-method", AuthMethod));
   if (ExpirationTime !== null) {

@@ -3,10 +3,17 @@ import { cutGrants, diffGrants, type Grant, type GrantChanges } from "../../doma
 import { isSameValue } from "../../lib/collections/same-value.ts";
 import type { ChangeStamp } from "../../wire/kv/structs.ts";
 import type { Encoded } from "../../wire/schema/encoded.ts";
-import type { AclAuthMethod, AclBindingRule, AclPolicy, AclRole, AclToken } from "../../wire/structs/acl.ts";
+import type {
+  AclAuthMethod,
+  AclBindingRule,
+  AclLink,
+  AclPolicy,
+  AclRole,
+  AclToken,
+} from "../../wire/structs/acl.ts";
 import type { AclChange, AclRuleChanges } from "../../wire/structs/activity/records.ts";
 import { labelOfToken } from "../acl/author.ts";
-import { aclTokens } from "../acl/tables.ts";
+import { aclPolicies, aclRoles, aclTokens, type AclTable } from "../acl/tables.ts";
 import type { RaftIndexes } from "../store/encoded-rows.ts";
 import type { Scope } from "../store/scope.ts";
 import * as grants from "./acl-grants.ts";
@@ -18,8 +25,7 @@ type Subject = Pick<AclChange, "Kind" | "ID" | "Name"> & Partial<Pick<AclChange,
 
 interface Description<T> {
   subjectOf(row: T, operation: string): Subject;
-  /** Gets a scope for the earlier row, whose links may have been renamed since. */
-  grantsOf(row: T, scope: Scope | undefined): Grant[];
+  grantsOf(row: T): Grant[];
 }
 
 export interface AclRowChange<T> extends Change<Encoded<T>> {
@@ -41,12 +47,31 @@ function decoded<T>(row: Encoded<T> | undefined): T | null | undefined {
   return row && (unlessThrown(DecodeError, () => row.decode()) ?? null);
 }
 
+/** A row has its links as of its last write. Their targets may have been renamed or deleted since. */
+function withCurrentLinks<T extends object>(scope: Scope, row: T): T {
+  const { Policies, Roles }: Partial<AclToken> = row;
+  const current = <L extends AclPolicy | AclRole, G extends string>(
+    { table }: AclTable<L, G>,
+    links: readonly AclLink[],
+  ): AclLink[] =>
+    links.flatMap(({ ID }) => {
+      const Name = table.get(scope, ID.toLowerCase())?.get("Name");
+      return Name === undefined ? [] : { ID, Name };
+    });
+  return {
+    ...row,
+    ...(Policies && { Policies: current(aclPolicies, Policies) }),
+    ...(Roles && { Roles: current(aclRoles, Roles) }),
+  };
+}
+
 function recorder<T extends RaftIndexes>(description: Description<T>): AclRecorder<T> {
   return (scope, { index, before: stored, after: written, rules }) => {
     const { stamp: Stamp } = scope;
     if (Stamp === null) return;
-    const [before, after] = [decoded(stored), decoded(written)];
-    if (before === null || after === null) return;
+    const [old, after] = [decoded(stored), decoded(written)];
+    if (old === null || after === null) return;
+    const before = old && withCurrentLinks(scope, old);
     const entry = entryOf(scope, description, { index, before, after, rules, Stamp });
     if (entry === undefined) return;
     (entry.Kind === "token" ? tokenChanges : aclObjectChanges).write(scope).append(entry);
@@ -68,8 +93,8 @@ function entryOf<T extends RaftIndexes>(
 
   const Operation = operationOf(Stamp, change);
   const { Kind, ID, Name, IsLabel = false, AuthMethod = "" } = subjectOf(row, Operation);
-  const old = before ? grantsOf(before, scope) : [];
-  const current = after ? grantsOf(after, undefined) : [];
+  const old = before ? grantsOf(before) : [];
+  const current = after ? grantsOf(after) : [];
   if (before && Fields?.includes("Name")) {
     old.push(grants.grant("name", subjectOf(before, Operation).Name));
     current.push(grants.grant("name", Name));
