@@ -15,6 +15,7 @@ const anonymousWarning =
  */
 export async function connectForList(
   context: ConnectContext & { readonly host: Pick<CliHost, "stderr"> },
+  advice = "",
 ): Promise<HttpClient> {
   let isFiltered = false;
   const client: HttpClient = clientOf(context, await clientSettings(context), (reply) => {
@@ -23,8 +24,8 @@ export async function connectForList(
   });
   context.defer(() => {
     if (!isFiltered) return;
-    if (!client.isAnonymous) context.err(filteredWarning);
-    else if (context.host.stderr.isTerminal === true) context.err(anonymousWarning);
+    if (!client.isAnonymous) context.err(filteredWarning + advice);
+    else if (context.host.stderr.isTerminal === true) context.err(anonymousWarning + advice);
   });
   return client;
 }

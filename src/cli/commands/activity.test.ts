@@ -98,3 +98,14 @@ test("activity shows the grants that an ACL change added and removed", async () 
     "2026-01-02T03:04:05Z 7 acl policy ci create alice +r0, +r1, +r2, +r3, +r4, +r5, …",
   ]);
 });
+
+test("activity warns if an older agent omits the grants, and names the permission for ACL events", async () => {
+  const warnings = async (rows: readonly object[], more = {}): Promise<string> => {
+    const headers = { "x-proconsul-history": "on", "x-proconsul-total-count": `${rows.length}`, ...more };
+    const respond = () => ({ headers, body: JSON.stringify(rows) });
+    return (await runFake(["activity", "-kind=key,acl", "-token=t"], { respond })).stderr;
+  };
+  expect(await warnings([{ ...write, Kind: "acl" }])).toContain("omits the grants");
+  expect(await warnings([write, { ...write, Kind: "acl", ACLKind: "role" }])).toBe("");
+  expect(await warnings([], { "x-consul-results-filtered-by-acls": "true" })).toContain("need acl:read");
+});

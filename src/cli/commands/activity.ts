@@ -1,11 +1,5 @@
 /** Prints the activity timeline. */
-import type { HttpClient, ReadOptions } from "../../client/http/http-client.ts";
-import {
-  readActivity,
-  type ActivityEvent,
-  type ActivityPage,
-  type ActivitySelector,
-} from "../../client/watch/activity.ts";
+import { readActivityPages, type ActivityEvent } from "../../client/watch/activity.ts";
 import { activityKinds } from "../../domain/activity-kinds.ts";
 import { tryParseGoDurationMs } from "../../lib/go/duration.ts";
 import { optionHint } from "../../lib/go/flag-hints.ts";
@@ -62,7 +56,8 @@ The table hides sequence keys, such as queue items, unless a word names their pr
       untilMs: parseTime(until, nowMs),
     };
 
-    const reading = readPages(await connectForList(context), selector, {
+    const advice = selector.kinds.includes("acl") ? " ACL events need acl:read." : "";
+    const reading = readActivityPages(await connectForList(context, advice), selector, {
       ...staleOption(context.flags),
       limit: Number(limit),
     });
@@ -72,6 +67,9 @@ The table hides sequence keys, such as queue items, unless a word names their pr
     );
 
     if (!isComplete) context.err("Changes may be missing until all servers run a current Proconsul.");
+    if (events.some(({ Kind, ACLKind }) => Kind === "acl" && ACLKind === "")) {
+      context.err("Warning: this agent omits the grants of ACL events. Ask an upgraded one with -http-addr.");
+    }
     if (isJson) {
       printJson(
         context,
@@ -92,20 +90,6 @@ The table hides sequence keys, such as queue items, unless a word names their pr
     return 0;
   },
 });
-
-async function readPages(
-  client: HttpClient,
-  selector: ActivitySelector,
-  options: ReadOptions & { readonly limit: number },
-): Promise<ActivityPage> {
-  let page = (await readActivity(client, selector, options)).value;
-  while (page.next !== undefined && page.events.length < options.limit) {
-    const rest = { ...options, after: page.next, limit: options.limit - page.events.length };
-    const { events, next } = (await readActivity(client, selector, rest)).value;
-    page = { ...page, events: [...page.events, ...events], next };
-  }
-  return page;
-}
 
 function parseTime(text: string, nowMs: number): number | undefined {
   if (text === "") return undefined;

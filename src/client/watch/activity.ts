@@ -98,6 +98,21 @@ export function readActivity(
   });
 }
 
+/** Follows the cursor until it has `limit` events. */
+export async function readActivityPages(
+  client: HttpClient,
+  selector: ActivitySelector,
+  options: ReadOptions & { readonly limit: number },
+): Promise<ActivityPage> {
+  let page = (await readActivity(client, selector, options)).value;
+  while (page.next !== undefined && page.events.length < options.limit) {
+    const rest = { ...options, after: page.next, limit: options.limit - page.events.length };
+    const { events, next } = (await readActivity(client, selector, rest)).value;
+    page = { ...page, events: [...page.events, ...events], next };
+  }
+  return page;
+}
+
 /** Counts events by interval, kind and operation. Intervals start at multiples of `stepMs`. */
 export function countActivity(
   client: HttpClient,
