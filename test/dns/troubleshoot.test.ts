@@ -213,6 +213,15 @@ describe("the name", () => {
     );
   });
 
+  test("has TXT records", async () => {
+    const NodeMeta = { rack: "a", long: "é".repeat(200) };
+    await root.json("PUT catalog/register", { Node: "described", Address: "192.0.2.1", NodeMeta });
+    await replicated();
+    expect((await run("-type=TXT described.node.consul")).stdout).toContain(
+      `    TXT "long=${NodeMeta.long}"\n    TXT "rack=a"\n`,
+    );
+  });
+
   test("has only another address family, or is an alias of nothing", async () => {
     await register("six", { Service: { Address: "2001:db8::1" } });
     await explain("six", ["no-records"]);
@@ -279,6 +288,38 @@ describe("an instance", () => {
     );
   });
 
+  test("was registered again under another name", async () => {
+    await register("former", { Service: { ID: "kept" } });
+    await register("former");
+    await root.json("PUT catalog/deregister", { Node: "ext", ServiceID: "former" });
+    await register("successor", { Service: { ID: "kept" } });
+    expect(await explain("former", ["deregistered"])).toContain(
+      "kept on ext, was registered again as the service successor by",
+    );
+  });
+
+  test("was deregistered before a page of other events, or before a restore", async () => {
+    const event = (Index: number, Name: string, Operation = "delete"): object => ({
+      Index,
+      Name,
+      Operation,
+      ServiceID: Name,
+      Node: "n",
+      Time: `2026-01-0${Index}T00:00:00Z`,
+    });
+    const after = (newer: object): RunOptions => ({
+      intercept: (target) => {
+        if (!target.startsWith("/v1/activity")) return undefined;
+        if (target.includes("after=")) return { body: JSON.stringify([event(1, "shop")]) };
+        return { headers: { "x-proconsul-next": "2" }, body: JSON.stringify([newer]) };
+      },
+    });
+    expect(await explain("shop", ["deregistered"], after(event(2, "shop-worker")))).toContain("shop on n");
+    expect(await explain("shop", ["not-registered"], after(event(2, "s1", "restore")))).toContain(
+      "A snapshot was restored at 2026-01-02T00:00:00Z. The timeline has no record of it since 2026-01-02T",
+    );
+  });
+
   test("was reaped", async () => {
     await root.json("PUT lease/register", { Service: { Name: "job" }, TTL: "1s", DeregisterAfter: "1s" });
     await root.until("GET activity?search=job+delete", /expired/u);
@@ -316,6 +357,25 @@ describe("a prepared query", () => {
     await root.json("POST query", { Name, Service });
     await replicated();
     await explain(`${Name}.query.consul`, kinds);
+  });
+
+  test.each([
+    ["q-named", { Datacenters: ["dc2"] }],
+    ["q-nearest", { NearestN: 1 }],
+    ["q-targets", { Targets: [{ Datacenter: "dc2" }] }],
+  ])("%s has the causes of its failover", async (Name, Failover) => {
+    await root.json("POST query", { Name, Service: { Service: "remote", Failover } });
+    await replicated();
+    const Causes = [{ Kind: "maintenance", ServiceID: "remote", Node: "far" }];
+    const intercept = (target: string): FakeReply | undefined => {
+      if (target.startsWith("/v1/catalog/datacenters")) return { body: '["dc1","dc2"]' };
+      if (target.includes("remote.service.dc2"))
+        return { body: JSON.stringify({ Datacenter: "dc2", Causes }) };
+      return target.startsWith("/v1/catalog/services?dc=dc2") ? { body: '{"remote":[]}' } : undefined;
+    };
+    expect(await explain(`${Name}.query.consul`, ["query-empty", "maintenance"], { intercept })).toContain(
+      "Failover to remote.service.dc2.dc.consul. Maintenance mode excludes remote on far",
+    );
   });
 
   test("has a token that was deleted", async () => {

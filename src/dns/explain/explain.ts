@@ -171,5 +171,8 @@ async function describeToken(
 function recordText({ data }: DnsRecord): string {
   if ("address" in data) return `${data.kind} ${unpackIp(data.address)}`;
   if (data.kind === "SRV") return `SRV ${data.priority} ${data.weight} ${data.port} ${data.target}`;
-  return `${data.kind} ${"target" in data ? data.target : "text" in data ? data.text : ""}`;
+  if (data.kind !== "other") return `${data.kind} ${"target" in data ? data.target : ""}`;
+  // The decoder leaves TXT data as it is. The encoder has put a length byte before each 255 bytes.
+  const text = new TextDecoder().decode(data.bytes.filter((_, at) => at % 256 !== 0));
+  return `${typeName(data.type)} ${JSON.stringify(text)}`;
 }

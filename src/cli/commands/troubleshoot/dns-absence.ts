@@ -3,7 +3,7 @@ import { agentServices } from "../../../client/agent/agent.ts";
 import { catalogDatacenters, catalogNodes, catalogServices } from "../../../client/catalog/catalog.ts";
 import { readNamespacedServices } from "../../../client/namespaces/namespaces.ts";
 import { diagnoseQuorum } from "../../../client/operator/diagnose.ts";
-import { countActivity, readActivity } from "../../../client/watch/activity.ts";
+import { readActivityPages, type ActivityEvent } from "../../../client/watch/activity.ts";
 import { originalText } from "../../../domain/errors/match.ts";
 import { namespaceText } from "../../../domain/namespaces.ts";
 import { suggestWord } from "../../../lib/text/near-word.ts";
@@ -13,6 +13,8 @@ import { dnsName, type Finding, type Inquiry } from "./dns-causes.ts";
 const stale = { stale: true } as const;
 /** Bounds the wait for another datacenter, which may be down. */
 const remoteTimeoutMs = 5_000;
+/** Exceeds the events of services, nodes and leaders that servers retain. */
+const eventsMax = 20_000;
 
 export async function findAbsence(inquiry: Inquiry): Promise<readonly Finding[]> {
   const { Lookup, Subject, Peer } = inquiry.lookup;
@@ -34,18 +36,35 @@ export async function findAbsence(inquiry: Inquiry): Promise<readonly Finding[]>
     (await Promise.all(searches.map((search) => orNoAdvice(search(inquiry))))).flatMap(
       (found) => found ?? [],
     );
-  const found = await run(
-    Lookup === "node"
-      ? [removal, misspelling]
-      : [localRegistration, removal, otherNamespaces, otherDatacenters, misspelling],
+  // A search cannot select an exact name, nor the former name of an instance.
+  const reading = readActivityPages(
+    inquiry.client(),
+    { kinds: [Lookup, "leader"] },
+    { ...stale, limit: eventsMax },
   );
+  const events = (await orNoAdvice(reading))?.events ?? [];
+  const timeline = {
+    changes: events.filter(({ Operation }) => ["create", "update", "delete"].includes(Operation)),
+    restore: events.find(({ Operation }) => Operation === "restore"),
+  };
+  const searches =
+    Lookup === "node" ? [misspelling] : [localRegistration, otherNamespaces, otherDatacenters, misspelling];
+  const found = [...removal(inquiry, timeline), ...(await run(searches))];
   if (found.length > 0) return found;
-  return [await noRecord(inquiry), ...(Lookup === "node" ? [] : await run([deniedRegistrations]))];
+  return [noRecord(inquiry, timeline), ...(Lookup === "node" ? [] : await run([deniedRegistrations]))];
+}
+
+interface Timeline {
+  /** Newest first. */
+  readonly changes: readonly ActivityEvent[];
+  /** The last restore. It has erased the changes since its snapshot, so earlier ones prove nothing. */
+  readonly restore: ActivityEvent | undefined;
 }
 
 const isSubject = ({ lookup }: Inquiry, name: string): boolean =>
   name.toLowerCase() === lookup.Subject.toLowerCase();
-const timeText = (ms: number): string => new Date(ms).toISOString().replace(/\.\d+/u, "");
+const timeText = ({ Time }: ActivityEvent): string =>
+  Time === undefined ? "an unknown time" : new Date(Time).toISOString().replace(/\.\d+/u, "");
 
 async function localRegistration(inquiry: Inquiry): Promise<readonly Finding[]> {
   const services = await agentServices(inquiry.client());
@@ -74,22 +93,25 @@ async function deniedRegistrations({ client }: Inquiry): Promise<readonly Findin
   }));
 }
 
-async function removal(inquiry: Inquiry): Promise<readonly Finding[]> {
-  const { lookup, client, scopedCommand } = inquiry;
-  const selector = { kinds: [lookup.Lookup], search: `${lookup.Subject} delete` };
-  const { events } = (await readActivity(client(), selector, stale)).value;
-  const last = events.find(({ Name, Operation }) => isSubject(inquiry, Name) && Operation === "delete");
-  if (last === undefined) return [];
+function removal(inquiry: Inquiry, { changes, restore }: Timeline): readonly Finding[] {
+  const last = changes.find(({ Name, Operation, Fields, Node, ServiceID }, at) => {
+    if (!Fields.includes("Service")) return Operation === "delete" && isSubject(inquiry, Name);
+    const previous = changes.find(
+      (one, other) => other > at && one.ServiceID === ServiceID && one.Node === Node,
+    );
+    return isSubject(inquiry, previous?.Name ?? "");
+  });
+  if (last === undefined || last.Index < (restore?.Index ?? 0)) return [];
 
-  const { ServiceID, Node, Time, Cause, Output, Author, AccessorID } = last;
+  const { Name, Operation, ServiceID, Node, Cause, Output, Author, AccessorID } = last;
   const what = ServiceID === "" ? `The node ${Node}` : `The last instance, ${ServiceID} on ${Node},`;
+  const verb = Operation === "delete" ? "deregistered" : `registered again as the service ${Name}`;
   const author = Author || AccessorID;
-  const how = Output || (author === "" ? "deregistered" : `deregistered by ${author}`);
   return [
     {
       Kind: Cause === "" ? "deregistered" : "reaped",
-      Fact: `${what} was ${how}${Time === undefined ? "" : `, at ${timeText(Time)}`}.`,
-      Remedy: `Register it again. See what led to this: ${scopedCommand("activity", lookup.Subject)}`,
+      Fact: `${what} was ${Output || (author === "" ? verb : `${verb} by ${author}`)}, at ${timeText(last)}.`,
+      Remedy: `Register it again. See what led to this: ${inquiry.scopedCommand("activity", Name)}`,
     },
   ];
 }
@@ -141,14 +163,18 @@ async function misspelling(inquiry: Inquiry): Promise<readonly Finding[]> {
 }
 
 /** The timeline is bounded, so it cannot prove that a name was never registered. */
-async function noRecord({ lookup, client, scopedCommand }: Inquiry): Promise<Finding> {
-  const { Lookup, Subject } = lookup;
-  const counts = await orNoAdvice(countActivity(client(), { kinds: [Lookup], stepMs: 60_000 }, stale));
-  const sinceMs = counts?.value[0]?.Time;
+function noRecord(inquiry: Inquiry, { changes, restore }: Timeline): Finding {
+  const {
+    lookup: { Lookup, Subject },
+    scopedCommand,
+  } = inquiry;
+  const seen = changes.find(({ Name }) => isSubject(inquiry, Name)) ?? changes.at(-1);
+  const since = (restore?.Index ?? 0) > (seen?.Index ?? 0) ? restore : seen;
+  const restored = restore === undefined ? "" : `A snapshot was restored at ${timeText(restore)}. `;
   const history =
-    sinceMs === undefined
+    since === undefined
       ? "No history is available to say whether it was."
-      : `The timeline has no record of it since ${timeText(sinceMs)}.`;
+      : `${restored}The timeline has no record of it since ${timeText(since)}.`;
   return {
     Kind: "not-registered",
     Fact: `No ${Lookup} named ${Subject} is registered. ${history}`,

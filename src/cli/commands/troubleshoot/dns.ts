@@ -1,4 +1,5 @@
 /** Explains why a name does not resolve. */
+import { catalogDatacenters } from "../../../client/catalog/catalog.ts";
 import { explainDns, type DnsCause, type DnsExplanation } from "../../../client/dns/explain.ts";
 import { queryExplain } from "../../../client/queries/queries.ts";
 import { stringFlag } from "../../../lib/go/flag-table.ts";
@@ -97,24 +98,53 @@ async function findingsOf(
   return (await Promise.all(inquiry.lookup.Causes.map(describe))).flat();
 }
 
-/** Explains the service of a prepared query. */
+/** Explains the service of a prepared query, also at each failover target that has it. */
 async function findBehindQuery(
   { lookup, client }: Inquiry,
   inquire: (name: string) => Promise<Inquiry>,
 ): Promise<readonly Finding[]> {
   const { Service: wanted } = await queryExplain(client(), lookup.Subject, { stale: true });
-  const { Service, Namespace, Peer, Connect } = wanted;
-  const inquiry = await inquire(
-    dnsName({ ...lookup, Lookup: Connect ? "connect" : "service", Subject: Service, Namespace, Peer }),
+  const { Service: Subject, Namespace, Peer, Connect, Failover } = wanted;
+  const home = { ...lookup, Lookup: Connect ? "connect" : "service", Subject, Namespace, Peer };
+  const others = (await catalogDatacenters(client())).filter((name) => name !== lookup.Datacenter);
+  const datacenters = [...others.slice(0, Math.max(0, Failover.NearestN)), ...Failover.Datacenters];
+  const targets = [
+    ...datacenters.map((Datacenter) => ({ Datacenter, Peer: "", Namespace })),
+    ...Failover.Targets,
+  ];
+  const names = new Set(
+    [home, ...targets].map((one) =>
+      dnsName({
+        ...home,
+        Peer: one.Peer,
+        Datacenter: one.Datacenter || home.Datacenter,
+        Namespace: one.Namespace || (one.Peer === "" ? Namespace : ""),
+      }),
+    ),
   );
-  const findings = await findingsOf(inquiry, inquire);
-  if (!inquiry.lookup.Resolves) return findings;
-  const filter = {
-    Kind: "query-filter",
-    Fact: `Its service ${Service} has healthy instances, but the query's Tags, metadata, OnlyPassing or Token exclude them.`,
-    Remedy: `Compare GET /v1/query/${lookup.Subject}/explain with: ${inquiry.scopedCommand("health service", Service)}`,
+
+  const explain = async (name: string, at: number): Promise<readonly Finding[]> => {
+    const inquiry = await inquire(name);
+    if (at > 0 && inquiry.lookup.Causes.some(({ Kind }) => Kind === "not-found")) return [];
+    const findings = [
+      ...(inquiry.lookup.Resolves ? [queryFilter(lookup, inquiry)] : []),
+      ...(await findingsOf(inquiry, inquire)),
+    ];
+    return at === 0 ? findings : findings.map((one) => ({ ...one, Fact: `Failover to ${name} ${one.Fact}` }));
   };
-  return [filter, ...findings];
+  const found = await Promise.all(
+    [...names].map(async (name, at) => (await orNoAdvice(explain(name, at))) ?? []),
+  );
+  // Drops the advice to query a name that the failover covers.
+  return found.flat().filter(({ Remedy }) => !names.has(Remedy.replace("Query ", "")));
+}
+
+function queryFilter(query: DnsExplanation, { lookup: { Subject }, scopedCommand }: Inquiry): Finding {
+  return {
+    Kind: "query-filter",
+    Fact: `Its service ${Subject} has healthy instances, but the query's Tags, metadata, OnlyPassing or Token exclude them.`,
+    Remedy: `Compare GET /v1/query/${query.Subject}/explain with: ${scopedCommand("health service", Subject)}`,
+  };
 }
 
 function render(lookup: DnsExplanation, findings: readonly Finding[]): readonly string[] {
