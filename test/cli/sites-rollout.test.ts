@@ -35,6 +35,18 @@ Success! The roll-out has passed all waves
   expect((await fleet.rollOut("good")).stdout).toEndWith("Every site already has these files\n");
 });
 
+test("deletes nothing while a pattern of -exclude matches at no site", async () => {
+  const fleet = await Fleet.start();
+  await fleet.sites.lon.send("PUT kv/shop/secrets/db", "only copy");
+  expect(await fleet.rollOut("good", {}, "-yes -exclude=secret/")).toMatchObject({
+    exit: 1,
+    stderr: expect.stringContaining("Nothing was written: -exclude=secret/ matches no file and no key"),
+  });
+  expect(await fleet.modes()).toBe("old old old");
+  expect((await fleet.rollOut("good", {}, "-yes -exclude=secrets/")).exit).toBe(0);
+  expect((await fleet.sites.lon.send("GET kv/shop/secrets/db?raw")).text).toBe("only copy");
+});
+
 test("a bad value stops in the first wave, and every site ends with the old one", async () => {
   const fleet = await Fleet.start();
   await fleet.sites.ams.send("PUT kv/shop/gone?flags=18446744073709551615", "x");

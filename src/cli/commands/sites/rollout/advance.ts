@@ -16,10 +16,11 @@ import { stateOfRecord } from "../../../../client/sites/rollout/survey.ts";
 import { escapeInline } from "../../../../lib/text/characters.ts";
 import { CommandFailure } from "../../../command.ts";
 import { longWork } from "../../../output/long-work.ts";
+import { mistypedExclusionProblem } from "../../kv/sync-exclude.ts";
 import { withSiteProgress } from "../report.ts";
 import type { Context } from "./flags.ts";
 import { askGateCommand } from "./gate-command.ts";
-import { summarize } from "./plan-text.ts";
+import { summarize, type Summary } from "./plan-text.ts";
 import { execute, type Surveyed } from "./surveyed.ts";
 
 const defaultSoakMs = 60_000;
@@ -62,6 +63,8 @@ export async function advance(context: Context, given: Surveyed, source: SyncSou
     return execute(context, surveyed, (run) => run.removeRecords("completed"));
   }
 
+  // A run that continues cannot change its patterns.
+  if (earlier === undefined) requireMatches(plans.flatMap(({ summary }) => summary ?? []));
   // The run that began has checked its gates, perhaps at a site that this one skips.
   requireGates(
     claim.Gates.filter((gate) => earlier?.Gates.includes(gate) !== true),
@@ -83,6 +86,16 @@ export async function advance(context: Context, given: Surveyed, source: SyncSou
   return execute(context, surveyed, (run, stop) =>
     run.run({ source, claim, plans, allowsUnproven, askCommand: commandOf(stop) }),
   );
+}
+
+/** Refuses to delete keys while a pattern of `-exclude` matches at no site, such as a misspelled one. */
+function requireMatches(summaries: readonly Summary[]): void {
+  const deleting = summaries.find(({ changes }) => changes.some(({ Action }) => Action === "delete"));
+  const unused = (deleting?.unusedPatterns ?? []).filter((pattern) =>
+    summaries.every(({ unusedPatterns }) => unusedPatterns.includes(pattern)),
+  );
+  const problem = mistypedExclusionProblem(unused, "key");
+  if (problem !== undefined) throw new CommandFailure(`Error! Nothing was written: ${problem}`);
 }
 
 /** Refuses a gate that cannot be a service of these sites, such as a misspelled one. */
