@@ -253,6 +253,10 @@ test("an export writes Lua scripts and cookie matches, unless they hold a secret
   const written = [
     lua("plain", "function envoy_on_request(h) for key, v in pairs(h:headers()) do h:logInfo(key) end end"),
     lua("keyed", 'function envoy_on_request(h) h:headers():add("x-api-key", "abc") end'),
+    lua("keyed-2", `local k = "${rootToken}"`),
+    lua("keyed-3", 'local key = "abc"'),
+    cookie("keyed-2", `id=${rootToken}`),
+    cookie("keyed-3", "PHPSESSID=abc"),
     cookie("plain", ".*canary=true.*"),
     cookie("keyed", "session=abc"),
   ];
@@ -262,7 +266,7 @@ test("an export writes Lua scripts and cookie matches, unless they hold a secret
     "config/service-defaults/plain.json",
     "config/service-router/plain.json",
   ]);
-  expect(text.match(/keyed: .* looks secret/gu)).toHaveLength(2);
+  expect(text.match(/keyed\S*: .* looks secret/gu)).toHaveLength(6);
 });
 
 test("an export needs an empty directory", async () => {

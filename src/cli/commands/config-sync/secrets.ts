@@ -23,15 +23,22 @@ function isPublicKeySet(base64: string): boolean {
 
 const luaScript = /^EnvoyExtensions\[\d+\]\.Arguments\.script$/iu;
 const headerMatch = /^(.*\.Headers?\[\d+\])\.\w+$/u;
-/** The name of a header or cookie with credentials, or a long run of letters and digits. */
-const credentials = /authoriz|session|\b(?:auth|sid|jwt)\b|(?<![a-z\d])(?=[a-z]*\d)[a-z\d]{16}/iu;
+/** The name of a header or cookie with credentials, or a key that is given a value. */
+const credentials = /auth|sess|[cx]srf|hmac|signature|jwt|sid(?![a-z])|key(?:["'\]\s]{0,8}=(?!=)|["'])/iu;
+
+/** Tests for a word that may be random, such as a UUID or Base64. */
+function hasRandomWord(text: string): boolean {
+  return (
+    /[a-z]{20}/iu.test(text) || text.split(/[^\w+/-]/u).some((word) => word.length >= 8 && /\d/u.test(word))
+  );
+}
 
 /** Tests for a Lua script or a condition on cookies that shows no sign of a secret. */
 function isHarmlessText(path: string, leaves: ReturnType<typeof leavesOf>): boolean {
   const header = String(leaves.get(`${headerMatch.exec(path)?.[1]}.Name`));
   if (!luaScript.test(path) && header.toLowerCase() !== "cookie") return false;
   const text = String(leaves.get(path));
-  return !holdsSecret(text) && !credentials.test(text);
+  return !holdsSecret(text) && !credentials.test(text) && !hasRandomWord(text);
 }
 
 /** Returns the path of the first field that looks secret. */
