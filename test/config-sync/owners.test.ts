@@ -62,6 +62,65 @@ test("a change by hand keeps the owner and warns, and the next sync undoes it", 
   await world.apply({}, "shop", "-prune -allow-empty");
 });
 
+test("an empty mark releases an object, and a file's own mark gives no warning", async () => {
+  await world.apply(
+    {
+      "policies/let.hcl": readRule,
+      "roles/let.json": { Description: "a" },
+      "binding-rules/staff.json": [rule("let")],
+    },
+    "let",
+  );
+  const ids = {
+    policy: await idOf("GET acl/policy/name/let"),
+    role: await idOf("GET acl/role/name/let"),
+    "binding-rule": await idOf("GET acl/binding-rules"),
+  };
+  for (const [kind, id] of Object.entries(ids)) {
+    const update = ["acl", kind, "update", `-id=${id}`];
+    expect((await world.run([...update, "-description=mine"])).text).toContain(
+      '-prune deletes the object. To release it from its owner, end its -description with "[managed-by: ]"',
+    );
+    expect((await world.run([...update, "-description=mine [managed-by: ]"])).text).not.toContain("Warning");
+    expect(await world.call(`GET acl/${kind}/${id}`)).toMatchObject({ Description: "mine" });
+  }
+  // An owner without objects needs no -allow-empty.
+  expect(await world.apply({}, "let", "-prune")).toContain("0 to delete");
+  for (const [kind, id] of Object.entries(ids)) await world.call(`DELETE acl/${kind}/${id}`);
+
+  for (let count = 0; count < 2; count += 1) {
+    expect(
+      (await write('kind = "service-defaults"\nname = "tf"\nmeta { managed-by = "terraform" }')).text,
+    ).toBe("Config entry written: service-defaults/tf\n");
+  }
+});
+
+test("warns of a rule's unmapped claim and absent role, and names the auth methods that files need", async () => {
+  const rules = [
+    rule("nobody", 'value.team == "a" and not (value.taem == "b" or "c" in list.groups)'),
+    rule("filed", 'value.team != "a"'),
+    rule("${value.team}"),
+  ];
+  const files = { "roles/filed.json": { Description: "a" }, "binding-rules/staff.json": rules };
+  expect<unknown>(
+    (await world.apply(files, "lint", "-dry-run")).match(/(?<=Warning: binding-rules.staff.json: )[^,\n]*/gu),
+  ).toEqual([
+    "the auth method maps no claim to value.taem",
+    "the auth method maps no claim to list.groups",
+    'the role "nobody" is neither in the cluster nor in a file',
+  ]);
+
+  const { ID } = await world.call<{ ID: string }>("PUT acl/binding-rule", {
+    AuthMethod: "staff",
+    ...rule("a"),
+  });
+  expect((await world.export("-kind=acl")).text).toContain("auth methods, which are not exported: staff");
+  await world.call(`DELETE acl/binding-rule/${ID}`);
+  const foreign = { "binding-rules/absent.json": rules };
+  expect((await world.sync(foreign, "lint")).text).toContain("or add -exclude=binding-rules/");
+  await world.apply(foreign, "lint", "-exclude=binding-rules/");
+});
+
 test("-take moves only the matching objects, and none of Kubernetes", async () => {
   const moved = { "config/web.json": intentions("web", allow("lb")) };
   const stays = { "policies/a.hcl": readRule };
@@ -101,17 +160,10 @@ test("a method's file replaces its owner's rules, and an offboarding fails while
     await world.call("PUT acl/binding-rule", { AuthMethod: "staff", ...rule("ops") });
   await world.apply({ "binding-rules/staff.json": [rule("other", 'value.team == "b"')] }, "b");
 
-  expect(await world.apply(files(rule("ops")), "ops")).toContain(
-    "adopt   acl-binding-rule staff: role ops\n",
+  expect(await world.apply(files(rule("ops")), "ops")).toMatch(
+    /^adopt +acl-binding-rule staff: role ops\ndelete +acl-binding-rule staff: role ops \(copy/mu,
   );
-  expect((await world.sync(files(rule("ops")), "ops", "-check -strict")).text).toMatch(
-    /^extra +acl-binding-rule .*copy/u,
-  );
-  await world.apply(kept, "ops", "-check -strict");
-  const copy = (await world.call<{ ID: string; Description: string }[]>("GET acl/binding-rules")).find(
-    (one) => one.Description === "",
-  );
-  await world.call(`DELETE acl/binding-rule/${copy?.ID}`);
+  expect(await selectors()).toEqual(["", 'value.team == "b"']);
 
   const login = await world.call<Token>("POST acl/login", { AuthMethod: "staff", BearerToken: signedJwt() });
   for (const bad of [rule("ops", "value.team =="), rule("${value.absent}")]) {
@@ -119,8 +171,8 @@ test("a method's file replaces its owner's rules, and an offboarding fails while
       /binding-rules\/staff.json:\d+: invalid Binding Rule/iu,
     );
   }
-  expect(await world.apply(files(rule("ops", 'value.team == "a"')), "ops")).toContain(
-    "earlier logins with staff keep their access",
+  expect(await world.apply(files(rule("ops", 'value.team == "a"')), "ops")).toMatch(
+    /earlier logins with staff keep their access.*GET \/v1\/acl\/tokens\?authmethod=staff\n/u,
   );
   expect(await selectors()).toEqual(['value.team == "a"', 'value.team == "b"']);
 

@@ -179,6 +179,9 @@ test("-prune deletes nothing after a mistyped folder or exclusion", async () => 
     "scripts/typo.json": { run: 1 },
     "scripts/ci/run.sh": "",
     ".github/ci.yml": "",
+    "vault/typo.hcl": 'path "secret/*" { capabilities = ["read"] }',
+    "nomad/typo.hcl": 'namespace "default" { policy = "read" }',
+    "jobs/typo.hcl": 'job "typo" { type = "service" }',
   };
   const dropped = { "config/a.json": denial, "policies/typo.hcl": readRule, "roles/typo.json": role("typo") };
   await world.apply({ ...rest, ...dropped }, "typo");
@@ -199,12 +202,49 @@ test("-prune deletes nothing after a mistyped folder or exclusion", async () => 
     text: expect.stringContaining("give it a wildcard: -exclude='/rol[e]/'"),
   });
 
-  const patterns = ["*.txt", "/rol[e]/", "README.md", "LICENSE", "run.sh", ".github/ci.yml", "old/"].map(
-    (one) => `-exclude=${one}`,
-  );
-  expect(
-    await world.apply({ ...rest, "old/a.json": denial }, "typo", `-prune ${patterns.join(" ")}`),
-  ).toContain("3 to delete");
+  for (const [path, flags] of [
+    ["configs/a.json", "-exclude=configs/"],
+    [".config/a.json", ""],
+  ] as const) {
+    expect(await world.sync({ ...rest, [path]: denial }, "typo", `-prune ${flags}`)).toEqual({
+      exit: 1,
+      text: expect.stringContaining(`${path} defines`),
+    });
+  }
+
+  const unread = "-kind=acl,intentions -exclude=queries/theirs.json -exclude=/config/mesh/mesh.json";
+  await world.apply(rest, "typo", `-prune -dry-run ${unread}`);
+  expect((await world.sync(rest, "typo", `-prune ${unread} -exclude=config/a.json`)).exit).toBe(1);
+
+  const patterns = [
+    "*.txt",
+    "/rol[e]/",
+    "README.md",
+    "LICENSE",
+    "run.sh",
+    ".github/ci.yml",
+    ".git",
+    "policies/drift.hcl",
+  ];
+  const flags = patterns.map((one) => `-exclude=${one}`).join(" ");
+  expect(await world.apply(rest, "typo", `-prune ${flags}`)).toContain("3 to delete");
+});
+
+test("-kind=acl-policy keeps a renamed policy for the run that updates its role", async () => {
+  const files = (name: string, linked = name): Files => ({
+    [`policies/${name}.hcl`]: readRule,
+    "roles/split.json": role(linked),
+  });
+  await world.apply(files("split-1"), "split");
+  await world.call("PUT acl/token", { Roles: [{ Name: "split" }] });
+  const flags = "-prune -kind=acl-policy";
+  expect((await world.sync(files("split-2", "split-1"), "split", flags)).text).toContain("holds it");
+  expect(actions(await world.apply(files("split-2"), "split", flags))).toEqual([
+    "keep acl-policy split-1 (the acl-role split uses it)",
+  ]);
+  expect(actions(await world.apply(files("split-2"), "split", "-prune"))).toEqual([
+    "delete acl-policy split-1",
+  ]);
 });
 
 test("a renamed policy removes no denial, unless it covers fewer datacenters", async () => {

@@ -96,10 +96,10 @@ export class World implements AsyncDisposable {
     return folder;
   }
 
-  async run(line: string, changes: Partial<CliHost> = {}): Promise<Outcome> {
+  async run(line: string | readonly string[], changes: Partial<CliHost> = {}): Promise<Outcome> {
     let text = "";
     const sink = { write: (data: string | Uint8Array) => void (text += Buffer.from(data).toString()) };
-    const exit = await runCli(line.trim().split(/ +/u), {
+    const exit = await runCli(typeof line === "string" ? line.trim().split(/ +/u) : line, {
       ...host,
       env: { CONSUL_HTTP_ADDR: this.url, CONSUL_HTTP_TOKEN: rootToken },
       stdout: sink,

@@ -123,9 +123,13 @@ test("neither uploads nor prunes what is excluded, and deletes nothing after a p
   await site.put({ "app/README.md": "theirs", "app/local/x": "x", "app/gone": "x" });
   const files = { "dir/a": "v", "dir/README.md": "ours", "dir/sub/b.md": "v", "dir/tmp/c": "v" };
   const prune = (pattern: string): Promise<FakeOutcome> =>
-    run(site, `-prune -exclude=*.md -exclude=app/local/ -exclude=tmp/ -exclude=${pattern} dir app`, {
-      files,
-    });
+    run(
+      site,
+      `-prune -exclude=*.md -exclude=app/local/ -exclude=tmp/ -exclude=.git -exclude=./.DS_Store -exclude=${pattern} dir app`,
+      {
+        files,
+      },
+    );
   expect(await prune("typo")).toMatchObject({
     exit: 1,
     stderr: expect.stringContaining("wildcard: -exclude='typ[o]'"),

@@ -6,18 +6,33 @@ import type { BindingSchema } from "./identity.ts";
 import { ClaimIdentities } from "./jwt-settings.ts";
 import { ServiceAccountIdentities } from "./kubernetes.ts";
 
-/** Returns `undefined` for an unknown type. Throws `LoginError` for an invalid `Config`. */
-export function bindingSchemaOf({ Type, Config }: AclAuthMethod): BindingSchema | undefined {
-  const read = <const F extends ConfigFields>(fields: F): ConfigValues<F> => {
-    const names = Object.keys(fields).map((name) => name.toLowerCase());
-    const given = Object.entries(Config ?? {}).filter(([name]) => names.includes(name.toLowerCase()));
-    return readConfig(Object.fromEntries(given), fields);
-  };
+function read<const F extends ConfigFields>({ Config }: AclAuthMethod, fields: F): ConfigValues<F> {
+  const names = Object.keys(fields).map((name) => name.toLowerCase());
+  const given = Object.entries(Config ?? {}).filter(([name]) => names.includes(name.toLowerCase()));
+  return readConfig(Object.fromEntries(given), fields);
+}
 
+/** Returns fields such as `value.team`, or `undefined` for a type without claims. Throws like `bindingSchemaOf`. */
+export function mappedClaimsOf(method: AclAuthMethod): ReadonlySet<string> | undefined {
+  if (method.Type !== "jwt" && method.Type !== "oidc") return undefined;
+  const { ClaimMappings, ListClaimMappings } = read(method, {
+    ClaimMappings: "map",
+    ListClaimMappings: "map",
+  });
+  return new Set([
+    ...Object.values(ClaimMappings).map((name) => `value.${name}`),
+    ...Object.values(ListClaimMappings).map((name) => `list.${name}`),
+  ]);
+}
+
+/** Returns `undefined` for an unknown type. Throws `LoginError` for an invalid `Config`. */
+export function bindingSchemaOf(method: AclAuthMethod): BindingSchema | undefined {
+  const { Type } = method;
   if (Type === "kubernetes") return new ServiceAccountIdentities().bindingSchema;
   if (Type === "jwt" || Type === "oidc") {
-    return new ClaimIdentities(read({ ClaimMappings: "map" })).bindingSchema;
+    return new ClaimIdentities(read(method, { ClaimMappings: "map" })).bindingSchema;
   }
   if (Type !== "aws-iam") return undefined;
-  return new AwsIdentities(read({ EnableIAMEntityDetails: "flag", IAMEntityTags: "texts" })).bindingSchema;
+  return new AwsIdentities(read(method, { EnableIAMEntityDetails: "flag", IAMEntityTags: "texts" }))
+    .bindingSchema;
 }

@@ -50,8 +50,8 @@ export interface LiveObject extends SyncObject {
   readonly row?: JsonRecord;
   /** Replaces `keyOf` for an object that no file can define, which is an unnamed query. */
   readonly key?: string;
-  /** Set for all but one of identical binding rules. */
-  readonly isCopy?: boolean;
+  /** For all but the first of identical binding rules, the `keyOf` of the first. */
+  readonly copyOf?: string;
 }
 
 export interface Topology {
@@ -136,7 +136,7 @@ async function readRuleObjects(
     copies
       .sort((a, b) => rank(a) - rank(b))
       .map((rule, place) =>
-        place === 0 ? rule : { ...rule, name: `${rule.name} (copy ${rule.id})`, isCopy: true },
+        place === 0 ? rule : { ...rule, name: `${rule.name} (copy ${rule.id})`, copyOf: keyOf(rule) },
       ),
   );
 }

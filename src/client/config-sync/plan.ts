@@ -65,12 +65,14 @@ export function compare(wanted: SyncObject, live: LiveObject | undefined, owner:
   return { ...step, action: paths.length > 0 ? "update" : "same" };
 }
 
+function deletionOf(live: LiveObject): PlanStep {
+  return { action: "delete", kind: live.kind, name: live.name, live, paths: [] };
+}
+
 function withoutFile(live: LiveObject, prune: boolean): PlanStep {
-  const step = { kind: live.kind, name: live.name, live, paths: [] };
+  const step = deletionOf(live);
   if (live.owner === "") return { ...step, action: "extra" };
-  return prune
-    ? { ...step, action: "delete" }
-    : { ...step, action: "keep", reason: "no file; -prune deletes it" };
+  return prune ? step : { ...step, action: "keep", reason: "no file; -prune deletes it" };
 }
 
 /** Returns the steps in the order of `kinds`. Deletions still have to pass `protectReferenced`. */
@@ -81,13 +83,17 @@ export function planSteps({ objects }: ClusterState, input: PlanInput): readonly
     (live) =>
       kinds.includes(live.kind) &&
       !filed.has(keyOf(live)) &&
-      ownershipProblem(live, owner) === undefined &&
-      !input.isExcluded(live),
+      // Asked first, so that a pattern for another owner's object counts as used.
+      !input.isExcluded(live) &&
+      ownershipProblem(live, owner) === undefined,
   );
   return [
     ...wanted.map((one) => compare(one, objects.get(keyOf(one)), owner)),
     ...others.map((live) =>
-      withoutFile(live, prune || (live.kind === ruleKind && methods.has(methodOf(live)))),
+      // An unmarked copy would keep binding once the rule has left the file.
+      live.copyOf !== undefined && filed.has(live.copyOf)
+        ? deletionOf(live)
+        : withoutFile(live, prune || (live.kind === ruleKind && methods.has(methodOf(live)))),
     ),
   ].sort((a, b) => kinds.indexOf(a.kind) - kinds.indexOf(b.kind) || (a.name < b.name ? -1 : 1));
 }

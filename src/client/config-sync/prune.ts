@@ -21,6 +21,7 @@ import {
   policyNamesOf,
   roleKind,
   ruleKind,
+  type SyncObject,
 } from "./objects.ts";
 import type { PlanStep } from "./plan.ts";
 
@@ -29,6 +30,7 @@ interface PruneContext {
   readonly namespace: string;
   readonly topology: Topology;
   readonly state: ClusterState;
+  readonly unselected: AclUsers["unselected"];
 }
 
 /** The reason to keep an object, and the token that certainly holds it. */
@@ -63,13 +65,15 @@ export interface AclUsers {
   readonly rules: readonly AclBindingRule[];
   /** Set if some users cannot be read. */
   readonly doubt: string | undefined;
+  /** The objects in the files that `-kind` leaves to another run, by `keyOf`. */
+  readonly unselected?: ReadonlyMap<string, SyncObject> | undefined;
 }
 
 /** Keeps the policies and roles that have users. */
 export function protectGrants(
   planned: readonly PlanStep[],
   state: ClusterState,
-  { links, rules, doubt }: AclUsers,
+  { links, rules, doubt, unselected }: AclUsers,
 ): readonly PlanStep[] {
   const binding = bindingRuleFinder(rules);
   const useOf = (step: PlanStep, indirect?: Use): Use | undefined => {
@@ -84,7 +88,7 @@ export function protectGrants(
 
   // A role that is kept keeps its policies too.
   const steps = protect(planned, (step) => (step.kind === roleKind ? useOf(step) : undefined));
-  const ofRoles = roleUsers(steps, state, links);
+  const ofRoles = roleUsers(steps, state, { links, unselected });
   return protect(steps, (step) =>
     step.kind === policyKind ? useOf(step, ofRoles.get(keyOf(step))) : undefined,
   );
@@ -102,7 +106,7 @@ async function unlessRefused<T>(reading: Promise<T>): Promise<T | undefined> {
 
 async function readAclUsers(
   steps: readonly PlanStep[],
-  { client, namespace, topology }: PruneContext,
+  { client, namespace, topology, unselected }: PruneContext,
 ): Promise<AclUsers> {
   const links = new Map<string, Use>();
   const add = (use: Use, ...lists: readonly (readonly AclLink[] | null | undefined)[]): void => {
@@ -152,7 +156,7 @@ async function readAclUsers(
     const use = { reason: `the namespace ${Name} uses it`, holder: sample && `the token ${sample}` };
     add(use, ACLs?.PolicyDefaults, ACLs?.RoleDefaults);
   }
-  return { links, rules: rules.flat(), doubt: doubts[0] };
+  return { links, rules: rules.flat(), doubt: doubts[0], unselected };
 }
 
 function plannedRules(
@@ -203,11 +207,13 @@ function bindingRuleFinder(rules: readonly AclBindingRule[]): (step: PlanStep) =
   };
 }
 
+const policyKey = (name: string): string => keyOf({ kind: policyKind, name });
+
 /** Returns the uses of policies by the roles that remain, by `keyOf`. */
 function roleUsers(
   steps: readonly PlanStep[],
   { objects }: ClusterState,
-  links: AclUsers["links"],
+  { links, unselected }: Pick<AclUsers, "links" | "unselected">,
 ): ReadonlyMap<string, Use> {
   const roles = new Map(
     [...objects].filter(([, { kind }]) => kind === roleKind).map(([key, role]) => [key, policyNamesOf(role)]),
@@ -220,8 +226,12 @@ function roleUsers(
   const users = new Map<string, Use>();
   for (const [role, names] of roles) {
     const holder = links.get(objects.get(role)?.id.toLowerCase() ?? "")?.holder;
-    for (const key of names.map((name) => keyOf({ kind: policyKind, name }))) {
-      if (users.get(key)?.holder === undefined) users.set(key, { reason: `the ${role} uses it`, holder });
+    // The run that covers roles removes the links that the role's file lacks.
+    const file = unselected?.get(role);
+    const lasting = new Set((file === undefined ? names : policyNamesOf(file)).map(policyKey));
+    for (const key of names.map(policyKey)) {
+      if (users.get(key)?.holder !== undefined) continue;
+      users.set(key, { reason: `the ${role} uses it`, holder: lasting.has(key) ? holder : undefined });
     }
   }
   return users;

@@ -20,7 +20,7 @@ import {
 } from "../../../lib/go/flag-table.ts";
 import { quoteGo } from "../../../lib/go/quote.ts";
 import { connect, staleOption } from "../../client-flags.ts";
-import { ownerIn, warnOfOwner, withOwnerOf } from "../config-sync/by-hand.ts";
+import { warnOfKeptOwner, withOwnerOf } from "../config-sync/by-hand.ts";
 import { CommandFailure, defineCommand, orFail } from "../../command.ts";
 import { connectionFlags, printFlags } from "./flags.ts";
 import { ruleIds, resolveIdPrefix } from "./ids.ts";
@@ -247,7 +247,7 @@ With -no-merge, omitted fields are cleared. The auth method cannot be changed.`,
     const updated = aclUpdate(client, aclBindingRules, { key, row: withOwnerOf(present, row) });
     const rule = await orFail(updated, (reason) => `Error updating binding rule ${quoteGo(key)}: ${reason}`);
     printRow(context, fullFormat, rule);
-    warnOfOwner(context, ownerIn(present));
+    warnOfKeptOwner(context, present, rule);
     return 0;
   },
 });

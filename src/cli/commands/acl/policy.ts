@@ -15,7 +15,7 @@ import type { HttpClient } from "../../../client/http/http-client.ts";
 import { boolFlag, listFlag, optionalStringFlag, stringFlag } from "../../../lib/go/flag-table.ts";
 import { quoteGo } from "../../../lib/go/quote.ts";
 import { connect, staleOption } from "../../client-flags.ts";
-import { ownerIn, warnOfOwner, withOwnerOf } from "../config-sync/by-hand.ts";
+import { warnOfKeptOwner, withOwnerOf } from "../config-sync/by-hand.ts";
 import { CommandFailure, defineCommand, orFail } from "../../command.ts";
 import { connectionFlags, printFlags } from "./flags.ts";
 import { policyIds, resolveIdPrefix } from "./ids.ts";
@@ -205,12 +205,9 @@ With -no-merge, omitted fields are cleared.`,
     };
 
     const updated = aclUpdate(client, aclPolicies, { key, row: withOwnerOf(stored, row) });
-    printRow(
-      context,
-      policyFormat,
-      await orFail(updated, (reason) => `Error updating policy ${quoteGo(key)}: ${reason}`),
-    );
-    warnOfOwner(context, ownerIn(stored));
+    const policy = await orFail(updated, (reason) => `Error updating policy ${quoteGo(key)}: ${reason}`);
+    printRow(context, policyFormat, policy);
+    warnOfKeptOwner(context, stored, policy);
     return 0;
   },
 });

@@ -15,7 +15,7 @@ import type { HttpClient } from "../../../client/http/http-client.ts";
 import { boolFlag, stringFlag } from "../../../lib/go/flag-table.ts";
 import { quoteGo } from "../../../lib/go/quote.ts";
 import { connect, staleOption } from "../../client-flags.ts";
-import { ownerIn, warnOfOwner, withOwnerOf } from "../config-sync/by-hand.ts";
+import { warnOfKeptOwner, withOwnerOf } from "../config-sync/by-hand.ts";
 import { CommandFailure, defineCommand, orFail } from "../../command.ts";
 import { connectionFlags, identityFlags, policyFlags, printFlags } from "./flags.ts";
 import {
@@ -225,12 +225,9 @@ With -no-merge, omitted fields are cleared.`,
         };
 
     const updated = aclUpdate(client, aclRoles, { key, row: withOwnerOf(present, row) });
-    printRow(
-      context,
-      fullFormat,
-      await orFail(updated, (reason) => `Error updating role ${quoteGo(key)}: ${reason}`),
-    );
-    warnOfOwner(context, ownerIn(present));
+    const role = await orFail(updated, (reason) => `Error updating role ${quoteGo(key)}: ${reason}`);
+    printRow(context, fullFormat, role);
+    warnOfKeptOwner(context, present, role);
     return 0;
   },
 });

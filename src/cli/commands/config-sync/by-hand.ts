@@ -11,10 +11,15 @@ import type { CommandContext } from "../../command.ts";
 import { memberText } from "../../file-flags.ts";
 
 /** Does nothing if `owner` is "". */
-export function warnOfOwner({ err }: Pick<CommandContext, "err">, owner: string): void {
+export function warnOfOwner(
+  { err }: Pick<CommandContext, "err">,
+  owner: string,
+  release = `write its entry with ${markKey} = "" in Meta`,
+): void {
   if (owner === "") return;
   err(
-    `Warning: this object is managed by ${escapeInline(owner)}, whose next "config sync" undoes the change. Change its file too`,
+    `Warning: this object is managed by ${escapeInline(owner)}, whose next "config sync" undoes the change, so change its file too.\n` +
+      `If the file is gone, -prune deletes the object. To release it from its owner, ${release}`,
   );
 }
 
@@ -23,16 +28,30 @@ interface Described {
 }
 
 /** Returns the owner that a description names, or "". */
-export function ownerIn({ Description = "" }: Described): string {
+function ownerIn({ Description = "" }: Described): string {
   return splitMark(Description).owner;
 }
 
-/** Returns the row with the mark of the stored one, unless it has a mark itself. */
+/** Warns if an update of a policy, role or binding rule has kept its owner. */
+export function warnOfKeptOwner(
+  context: Pick<CommandContext, "err">,
+  stored: Described,
+  written: Described,
+): void {
+  if (ownerIn(written) !== ownerIn(stored)) return;
+  warnOfOwner(context, ownerIn(stored), `end its -description with "[${markKey}: ]"`);
+}
+
+const emptyMark = new RegExp(String.raw`(?:^| )\[${markKey}: ?\]$`, "u");
+
+/** Returns the row with the mark of the stored one, unless it has a mark itself. An empty mark removes both. */
 export function withOwnerOf<Row extends Described>(stored: Described, row: Row): Row {
+  const { Description = "" } = row;
+  if (emptyMark.test(Description)) {
+    return { ...row, Description: splitMark(Description.replace(emptyMark, "")).Description };
+  }
   const owner = ownerIn(stored);
-  return owner === "" || ownerIn(row) !== ""
-    ? row
-    : { ...row, Description: withMark(row.Description ?? "", owner) };
+  return owner === "" || ownerIn(row) !== "" ? row : { ...row, Description: withMark(Description, owner) };
 }
 
 /** Returns `undefined` if the agent refuses a read, so that the write reports why. */
@@ -43,7 +62,7 @@ export function unlessRefused<T>(reading: Promise<T>): Promise<T | undefined> {
   });
 }
 
-/** Adds the stored entry's mark to an entry that does not set the key. `owner` is the one that it keeps, or "". */
+/** Adds the stored entry's mark to an entry that does not set the key. `owner` is the one that was added, or "". */
 export async function withStoredOwner(
   client: HttpClient,
   entry: JsonRecord,
@@ -58,8 +77,8 @@ export async function withStoredOwner(
   const field = Object.keys(entry).find((name) => name.toLowerCase() === "meta") ?? "Meta";
   // HCL gives a list of blocks.
   const blocks: readonly unknown[] = [entry[field] ?? []].flat();
-  if (blocks.some((block) => typeof block !== "object")) return { entry, owner: "" };
-  const given = blocks.map((block) => at(block, markKey)).find((value) => value !== undefined);
-  if (given !== undefined) return { entry, owner: given === owner ? owner : "" };
+  // Other tools use the key too, so a file that sets it says nothing of `config sync`.
+  if (blocks.some((block) => typeof block !== "object" || at(block, markKey) !== undefined))
+    return { entry, owner: "" };
   return { entry: { ...entry, [field]: Object.assign({}, ...blocks, { [markKey]: owner }) }, owner };
 }

@@ -62,6 +62,12 @@ Tokens, built-in policies, auth methods, namespaces and inline certificates are 
     await orFail(writeFiles(host, folder, files), (reason) => `Error! The export is incomplete: ${reason}`);
     const count = taken.size + rules.length;
     context.out(`Exported ${count} ${count === 1 ? "object" : "objects"} to ${escapeInline(folder)}`);
+    const methods = [...new Set(rules.map(methodOf))].sort().join(", ");
+    if (methods !== "") {
+      context.err(
+        escapeInline(`The binding rules need these auth methods, which are not exported: ${methods}`),
+      );
+    }
     return 0;
   },
 });
@@ -77,7 +83,7 @@ async function requireEmpty({ files }: CliHost, folder: string): Promise<void> {
 function skipReason(object: LiveObject): string | undefined {
   const problem = ownershipProblem(object, "");
   if (problem !== undefined) return problem;
-  if (object.isCopy === true) return "an identical rule exists";
+  if (object.copyOf !== undefined) return "an identical rule exists";
   const path = findSecret(object);
   return path === undefined ? undefined : `${path} looks secret`;
 }

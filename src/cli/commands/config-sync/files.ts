@@ -221,6 +221,15 @@ export function loadRules(path: string, context: FileContext): readonly ObjectFi
   }));
 }
 
+/** Files of Vault and Nomad parse too, but give no rule. Throws `RulesError`. */
+function isPolicyText(text: string, namespace: string): boolean {
+  const parsed = parseRules(text, namespace);
+  return (
+    text.trim() === noRulesText.trim() ||
+    [parsed, ...(parsed.blocks ?? [])].some(({ rules }) => rules.length > 0)
+  );
+}
+
 /** Returns the objects that a file of an unknown folder would define in one of the known folders. */
 export function objectsInStray(path: string, bytes: Uint8Array, namespace: string): readonly SyncObject[] {
   const text = unlessThrown(ProconsulError, () => decodeTextFile(bytes)) ?? "";
@@ -233,7 +242,7 @@ export function objectsInStray(path: string, bytes: Uint8Array, namespace: strin
       () => roleObject(parseRole({ Name, ...record() }, namespace)),
       () => parseRuleList(text, Name, namespace),
       () =>
-        path.endsWith(".hcl") && parseRules(text, namespace)
+        path.endsWith(".hcl") && isPolicyText(text, namespace)
           ? policyObject({ ...noPolicyMeta, Name, Rules: text })
           : [],
     ]),

@@ -24,6 +24,11 @@ export function folderOf(kind: string): string {
   return folders.get(kind) ?? entryFolder;
 }
 
+/** Returns the folder that an export gives a kind. */
+export function exportFolderOf(kind: string): string {
+  return folders.get(kind) ?? `${entryFolder}/${kind}`;
+}
+
 /** The whole file of a policy without rules. An empty file is more likely an accident. */
 export const noRulesText = "# No rules\n";
 
@@ -49,8 +54,7 @@ export function pathOf({ kind, name: own, body }: SyncObject): string {
   const name = kind === ruleKind ? textAt(body, "AuthMethod") : own || catchAllName;
   const escaped = name.replaceAll(/^\.|[^\w.-]/gu, percentEncoded);
   const stem = windowsDevice.test(escaped) ? percentEncoded(escaped.charAt(0)) + escaped.slice(1) : escaped;
-  const folder = folders.get(kind) ?? `${entryFolder}/${kind}`;
-  return `${folder}/${stem.slice(0, stemLengthMax)}${kind === policyKind ? ".hcl" : ".json"}`;
+  return `${exportFolderOf(kind)}/${stem.slice(0, stemLengthMax)}${kind === policyKind ? ".hcl" : ".json"}`;
 }
 
 /** Returns the name in the path of a policy, role, auth method or query. */

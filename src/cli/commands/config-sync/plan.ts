@@ -80,7 +80,7 @@ export async function readPlan(run: SyncRun, progress: Progress): Promise<Plan> 
     ({ action, kind }) =>
       action !== "extra" || ![queryKind, ruleKind].includes(kind) || source.knownNames.has(folderOf(kind)),
   );
-  return { state, steps: await protectReferenced(steps, { ...run, state }) };
+  return { state, steps: await protectReferenced(steps, { ...run, state, unselected: source.unselected }) };
 }
 
 /** Throws `BadFileError` unless the run may write the object that the cluster has. */
@@ -130,7 +130,7 @@ function ruleProblem(
 ): string | undefined {
   const rule = parseRule(object.body, namespace);
   if (!schemas.has(methodOf(object))) {
-    return `the cluster has no auth method "${rule.AuthMethod}". Create it first`;
+    return `the cluster has no auth method "${rule.AuthMethod}". Create it first, or add -exclude=${folderOf(ruleKind)}/`;
   }
   if (isNew) checkSelectorSize(rule, undefined);
   const schema = schemas.get(methodOf(object));

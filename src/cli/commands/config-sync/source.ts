@@ -5,7 +5,7 @@ import { escapeInline } from "../../../lib/text/characters.ts";
 import { CommandFailure, orFail, type CommandContext } from "../../command.ts";
 import { withProgress } from "../../output/progress.ts";
 import { parseExclusion, withoutExisting } from "../kv/sync-exclude.ts";
-import { readFolder } from "../kv/sync-folder.ts";
+import { isExcluded as isSkippedName, readFolder } from "../kv/sync-folder.ts";
 import { parseKinds } from "../snapshot/state.ts";
 import {
   BadFileError,
@@ -18,7 +18,16 @@ import {
   type FileContext,
   type ObjectFile,
 } from "./files.ts";
-import { adminsFile, entryFolder, folders, metaSuffix, nameInPath, pathOf } from "./layout.ts";
+import {
+  adminsFile,
+  entryFolder,
+  exportFolderOf,
+  folderOf,
+  folders,
+  metaSuffix,
+  nameInPath,
+  pathOf,
+} from "./layout.ts";
 
 export interface SourceOptions {
   readonly folder: string;
@@ -37,11 +46,13 @@ export interface Source {
   readonly kinds: readonly string[];
   /** Of the selected kinds, by `keyOf`. */
   readonly files: ReadonlyMap<string, ObjectFile>;
+  /** The objects in the files of the other kinds, by `keyOf`. */
+  readonly unselected: ReadonlyMap<string, SyncObject>;
   /** The folded names of the auth methods that have a file. */
   readonly methods: ReadonlySet<string>;
   /** The folders of the layout that exist. */
   readonly knownNames: ReadonlySet<string>;
-  /** The other entries of the directory, except hidden ones. */
+  /** The other entries of the directory, also hidden and excluded ones. */
   readonly unknownNames: ReadonlySet<string>;
   /** Absent without `admins.txt`. */
   readonly admins: ReadonlySet<string> | undefined;
@@ -123,8 +134,8 @@ async function readFiles(
       return false;
     }
 
-    if (top.startsWith(".") || isNamed) return true;
     unknownNames.add(top);
+    if (top.startsWith(".") || isNamed) return true;
     err(`Warning: skipping ${escapeInline(path)}, which is none of ${known.join(", ")}`);
     return true;
   };
@@ -162,6 +173,21 @@ function takingOf(
   };
 }
 
+export function noFilesFailure(folder: string, risk = ""): CommandFailure {
+  return new CommandFailure(
+    `Error! ${escapeInline(folder)} has no files to sync${risk}. Add -allow-empty to continue`,
+  );
+}
+
+/** Tests for a path in the folder of kinds whose objects the run does not read. */
+function isOfOtherKind(path: string, kinds: readonly string[]): boolean {
+  const foldersOf = (kind: string): readonly string[] => [folderOf(kind), exportFolderOf(kind)];
+  const read = new Set(kinds.flatMap(foldersOf));
+  return syncKinds("")
+    .flatMap(foldersOf)
+    .some((folder) => !read.has(folder) && `${path}/`.startsWith(`${folder}/`));
+}
+
 /** Rejects with `CommandFailure`. */
 export async function loadSource(
   context: Pick<CommandContext, "host" | "err">,
@@ -170,7 +196,13 @@ export async function loadSource(
   const { owner, namespace, prune } = options;
   const kinds = selectKinds(options.kind, namespace);
   const exclusions = options.exclude.map((pattern) => parseExclusion(pattern, ""));
-  const unusedPatterns = await withoutExisting(context.host.files, options.folder, options.exclude);
+  const isSkipped = (path: string): boolean =>
+    path.endsWith(".md") || isSkippedName(path, options.hidden) || isOfOtherKind(path, kinds);
+  const unusedPatterns = await withoutExisting(
+    context.host.files,
+    { ...options, isSkipped },
+    options.exclude,
+  );
   const isExcluded = (path: string): boolean => {
     const matching = exclusions.filter(({ matches }) => matches(path));
     for (const { pattern } of matching) unusedPatterns.delete(pattern);
@@ -182,6 +214,7 @@ export async function loadSource(
   const reading = { files: contents, namespace, warn };
 
   const files = new Map<string, ObjectFile>();
+  const unselected = new Map<string, SyncObject>();
   const [excluded, methods] = [new Set<string>(), new Set<string>()];
   let admins: Source["admins"];
   const load = (path: string): void => {
@@ -194,6 +227,7 @@ export async function loadSource(
     } else {
       for (const file of loadFile(path, reading)) {
         if (kinds.includes(file.object.kind)) addFile(files, file, owner);
+        else unselected.set(keyOf(file.object), file.object);
       }
       if (isRuleFile(path) && kinds.includes(ruleKind)) methods.add(nameInPath(path).toLowerCase());
     }
@@ -206,18 +240,15 @@ export async function loadSource(
     });
   });
 
-  if ((prune ? files.size : contents.size) === 0 && !options["allow-empty"]) {
-    const risk = prune ? `, so -prune would delete all that ${owner} manages` : "";
-    throw new CommandFailure(
-      `Error! ${escapeInline(options.folder)} has no files to sync${risk}. Add -allow-empty to continue`,
-    );
-  }
+  // With -prune, it depends on what the owner manages.
+  if (!prune && contents.size === 0 && !options["allow-empty"]) throw noFilesFailure(options.folder);
   return {
     ...names,
     ...takingOf(options.take, files),
     folder: options.folder,
     kinds,
     files,
+    unselected,
     methods,
     admins,
     unusedPatterns,

@@ -15,22 +15,22 @@ import { limitLines } from "./source.ts";
 async function* filesBelow(
   files: CliFiles,
   path: string,
-  walk: { readonly root: string; readonly visited: Set<string>; isExcluded(path: string): boolean },
+  walk: { readonly root: string; readonly visited: Set<string>; onPath(path: string): void },
 ): AsyncIterable<string> {
+  if (/(?:^|\/)\.git$/u.test(path)) return;
   const target = await files.resolve(walk.root + path).catch((error: unknown) => {
     // A broken link holds no file.
     if (error instanceof FileError) return undefined;
     throw error;
   });
   if (target?.path.startsWith(walk.root) !== true || walk.visited.has(target.path)) return;
-  if (walk.isExcluded(target.kind === "directory" ? `${path}/` : path)) return;
+  walk.onPath(target.kind === "directory" ? `${path}/` : path);
   if (target.kind === "file") yield path;
   if (target.kind !== "directory") return;
 
   walk.visited.add(target.path);
-  for (const name of await files.listDirectory(target.reachable)) {
-    if (name !== ".git") yield* filesBelow(files, `${path}/${name}`, walk);
-  }
+  for (const name of await files.listDirectory(target.reachable))
+    yield* filesBelow(files, `${path}/${name}`, walk);
 }
 
 /** Rejects with `CommandFailure`, or with `FileError`. */
@@ -48,7 +48,8 @@ export async function checkDeletions(
   if (!prune || dropped.size === 0) return;
 
   const root = (await files.resolve(source.folder)).path.replace(/\/?$/u, "/");
-  const walk = { root, visited: new Set<string>(), isExcluded: source.excludesPath };
+  // An excluded file counts too, since -exclude never lets its object be deleted. The test marks a pattern as used.
+  const walk = { root, visited: new Set<string>(), onPath: source.excludesPath };
   const lines: string[] = [];
   for (const top of source.unknownNames) {
     for await (const path of filesBelow(files, top, walk)) {
@@ -67,7 +68,8 @@ export async function checkDeletions(
   if (lines.length > 0) {
     const title =
       "Error! Nothing was written: -prune would delete objects whose files are in an unknown place:";
-    const advice = "Move these files. To delete their objects, delete the files or name them with -exclude";
+    const advice =
+      "Move these files to their folders. To delete their objects, remove the files from the directory";
     throw new CommandFailure([title, ...limitLines(lines).map((line) => `  ${line}`), advice].join("\n"));
   }
   // A pattern may have matched one of the unknown files.

@@ -1,12 +1,5 @@
 /** Makes policies, roles, binding rules, config entries and prepared queries equal to a directory. */
-import { readTokens } from "../../../client/config-sync/cluster.ts";
-import {
-  isAclKind,
-  isPolicyOrRole,
-  methodOf,
-  policyKind,
-  ruleKind,
-} from "../../../client/config-sync/objects.ts";
+import { isAclKind, isPolicyOrRole, policyKind } from "../../../client/config-sync/objects.ts";
 import { isChange, type PlanStep } from "../../../client/config-sync/plan.ts";
 import { boolFlag } from "../../../lib/go/flag-table.ts";
 import { escapeInline } from "../../../lib/text/characters.ts";
@@ -18,7 +11,8 @@ import { applyPlan, verify } from "./apply.ts";
 import { adminsFile } from "./layout.ts";
 import { readPlan, renderPlan, stepName, validatePlan, type Plan, type SyncRun } from "./plan.ts";
 import { blockedLines, rehearsePlan, type Rehearsed } from "./rehearse.ts";
-import { limitLines, loadSource } from "./source.ts";
+import { ruleWarnings } from "./rule-warnings.ts";
+import { limitLines, loadSource, noFilesFailure } from "./source.ts";
 import { checkDeletions } from "./strays.ts";
 import { availableKinds, openTarget, readFailure, targetFlags } from "./target.ts";
 
@@ -78,6 +72,7 @@ rules, and compares the rest.`,
       }),
       readFailure,
     );
+    if (!given["allow-empty"]) refuseEmptyPrune(plan, run);
     await orFail(validatePlan(plan, run), readFailure);
 
     for (const line of renderPlan(plan, given)) context.out(line);
@@ -108,6 +103,12 @@ rules, and compares the rest.`,
   },
 });
 
+function refuseEmptyPrune({ steps }: Plan, { source, prune, owner }: SyncRun): void {
+  if (prune && source.files.size === 0 && steps.some(({ live }) => live?.owner === owner)) {
+    throw noFilesFailure(source.folder, `, so -prune would delete all that ${owner} manages`);
+  }
+}
+
 function renderHeld(
   held: readonly PlanStep[],
   rehearsed: Rehearsed,
@@ -128,31 +129,13 @@ function renderHeld(
   ].join("\n");
 }
 
-async function printWarnings(
-  { err }: Pick<CommandContext, "err">,
-  { steps }: Plan,
-  { source, client }: SyncRun,
-): Promise<void> {
+async function printWarnings({ err }: Pick<CommandContext, "err">, plan: Plan, run: SyncRun): Promise<void> {
+  const { source } = run;
   for (const pattern of source.unusedPatterns) {
     err(`Warning: -exclude=${escapeInline(pattern)} matches no file and no object`);
   }
   for (const pattern of source.unusedTakes) err(`Warning: -take=${escapeInline(pattern)} matches no file`);
-
-  const narrowed = new Set(
-    steps.flatMap(({ action, kind, live }) =>
-      action === "delete" && kind === ruleKind && live ? methodOf(live) : [],
-    ),
-  );
-  const logins = Map.groupBy(narrowed.size > 0 ? await readTokens(client) : [], ({ AuthMethod }) =>
-    AuthMethod.toLowerCase(),
-  );
-  for (const method of narrowed) {
-    const count = logins.get(method)?.length;
-    if (count === undefined) continue;
-    err(
-      `Warning: earlier logins with ${escapeInline(method)} keep their access until their tokens expire or are deleted. Tokens: ${count}`,
-    );
-  }
+  for (const warning of await ruleWarnings(plan, run)) err(`Warning: ${escapeInline(warning)}`);
 }
 
 async function prepare(context: CommandContext<typeof flags>): Promise<SyncRun> {

@@ -49,14 +49,20 @@ export function parseExclusion(pattern: string, prefix: string, flag = "-exclude
   }
 }
 
-/** Leaves out the patterns that are the path of a file. A file in a skipped folder is never tested. */
+/**
+ * Leaves out the patterns that are the path of a file, or a path that the run skips anyway. A file in a skipped folder
+ * is never tested.
+ */
 export async function withoutExisting(
   files: Pick<CliFiles, "exists">,
-  folder: string,
+  { folder, isSkipped }: { readonly folder: string; readonly isSkipped: (path: string) => boolean },
   patterns: readonly string[],
 ): Promise<Set<string>> {
   const absent = new Set<string>();
-  for (const pattern of patterns) if (!(await files.exists(`${folder}/${pattern}`))) absent.add(pattern);
+  for (const pattern of patterns) {
+    if (isSkipped(pattern.replace(/^\.?\//u, ""))) continue;
+    if (!(await files.exists(`${folder}/${pattern}`))) absent.add(pattern);
+  }
   return absent;
 }
 

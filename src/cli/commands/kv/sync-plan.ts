@@ -55,7 +55,9 @@ export async function loadSource({
   const pruneAlso = parseKinds(flags["prune-also"]);
   if (pruneAlso.length > 0 && !prune) throw new CommandFailure("Error! -prune-also needs -prune");
 
-  const absent = await withoutExisting(host.files, folder, flags.exclude);
+  const isSkipped = (path: string): boolean =>
+    isExcluded(path.startsWith(prefix) ? path.slice(prefix.length) : path, includesHidden);
+  const absent = await withoutExisting(host.files, { folder, isSkipped }, flags.exclude);
   const exclusions = flags.exclude.map((pattern) => ({
     ...parseExclusion(pattern, prefix),
     matchesFile: !absent.has(pattern),
