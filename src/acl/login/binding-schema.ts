@@ -1,4 +1,6 @@
 /** Derives the fields and variables of an auth method's binding rules, without the method's keys and secrets. */
+import type { Expression } from "../../wire/filter/expression.ts";
+import { parseFilter } from "../../wire/filter/parse.ts";
 import type { AclAuthMethod } from "../../wire/structs/acl.ts";
 import { AwsIdentities } from "./aws-identities.ts";
 import { readConfig, type ConfigFields, type ConfigValues } from "./config-fields.ts";
@@ -10,6 +12,17 @@ function read<const F extends ConfigFields>({ Config }: AclAuthMethod, fields: F
   const names = Object.keys(fields).map((name) => name.toLowerCase());
   const given = Object.entries(Config ?? {}).filter(([name]) => names.includes(name.toLowerCase()));
   return readConfig(Object.fromEntries(given), fields);
+}
+
+function claimsIn(expression: Expression): readonly string[] {
+  if ("parts" in expression) return expression.parts.flatMap(claimsIn);
+  if ("part" in expression) return claimsIn(expression.part);
+  return expression.selector.length > 1 ? [expression.selector.slice(0, 2).join(".")] : [];
+}
+
+/** Returns the fields that a selector names, as `mappedClaimsOf` does. Throws `FilterError`. */
+export function claimsOfSelector(selector: string): ReadonlySet<string> {
+  return new Set(claimsIn(parseFilter(selector)));
 }
 
 /** Returns fields such as `value.team`, or `undefined` for a type without claims. Throws like `bindingSchemaOf`. */

@@ -78,7 +78,8 @@ export async function withStoredOwner(
   // HCL gives a list of blocks.
   const blocks: readonly unknown[] = [entry[field] ?? []].flat();
   // Other tools use the key too, so a file that sets it says nothing of `config sync`.
-  if (blocks.some((block) => typeof block !== "object" || at(block, markKey) !== undefined))
+  if (blocks.some((block) => typeof block !== "object" || at(block, markKey) !== undefined)) {
     return { entry, owner: "" };
+  }
   return { entry: { ...entry, [field]: Object.assign({}, ...blocks, { [markKey]: owner }) }, owner };
 }

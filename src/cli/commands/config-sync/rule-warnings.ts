@@ -1,5 +1,5 @@
-/** Warns of binding rules that may not do what they seem to. Servers accept them: a mapping or role may follow later. */
-import { mappedClaimsOf } from "../../../acl/login/binding-schema.ts";
+/** Warns of binding rules that look mistaken. Servers accept them, since a mapping or role may follow later. */
+import { claimsOfSelector, mappedClaimsOf } from "../../../acl/login/binding-schema.ts";
 import { readAuthMethod, readTokens } from "../../../client/config-sync/cluster.ts";
 import {
   isPolicyOrRole,
@@ -10,20 +10,12 @@ import {
 } from "../../../client/config-sync/objects.ts";
 import { isChange, type PlanStep } from "../../../client/config-sync/plan.ts";
 import { textAt } from "../../../lib/text/json-path.ts";
-import type { Expression } from "../../../wire/filter/expression.ts";
-import { parseFilter } from "../../../wire/filter/parse.ts";
 import type { Plan, SyncRun } from "./plan.ts";
-
-function claimsIn(expression: Expression): readonly string[] {
-  if ("parts" in expression) return expression.parts.flatMap(claimsIn);
-  if ("part" in expression) return claimsIn(expression.part);
-  return expression.selector.length > 1 ? [expression.selector.slice(0, 2).join(".")] : [];
-}
 
 function unmappedClaims({ body }: SyncObject, mapped: ReadonlySet<string> | undefined): readonly string[] {
   const selector = textAt(body, "Selector");
   if (selector === "" || mapped === undefined) return [];
-  return [...new Set(claimsIn(parseFilter(selector))).difference(mapped)].map(
+  return [...claimsOfSelector(selector).difference(mapped)].map(
     (claim) =>
       `the auth method maps no claim to ${claim}, so a test such as != holds for every login, and == for none`,
   );

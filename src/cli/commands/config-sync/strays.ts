@@ -29,8 +29,9 @@ async function* filesBelow(
   if (target.kind !== "directory") return;
 
   walk.visited.add(target.path);
-  for (const name of await files.listDirectory(target.reachable))
+  for (const name of await files.listDirectory(target.reachable)) {
     yield* filesBelow(files, `${path}/${name}`, walk);
+  }
 }
 
 /** Rejects with `CommandFailure`, or with `FileError`. */
