@@ -17,6 +17,7 @@ import {
   type KeyHistoryRule,
   type KeyPurgeRequest,
   type KeyRevertRequest,
+  type KeyVersions,
 } from "../../wire/kv/history.ts";
 import { parseBody } from "../request-fields.ts";
 import { parseHistoryLimitsBody, parseHistoryRuleBody } from "./kv-history-limits.ts";
@@ -40,8 +41,6 @@ import {
 /** Default and maximum number of deleted keys in a response. */
 const rowsMax = 1000;
 const limitsBody = { prefix: codes.invalidLimits.text, bytesMax: 128 * 1024 };
-/** Also lets clients detect an agent that has ignored the parameters. */
-const recordingHeader = "X-Proconsul-History";
 const versionsJson = list(KeyVersion);
 const deletedJson = list(DeletedKey);
 
@@ -67,6 +66,17 @@ export function readHistory(
   return request.query.has("deleted") ? deletedKeys(request, context, key) : versions(request, context, key);
 }
 
+/** `X-Proconsul-History` also lets clients detect an agent that has ignored the parameters. */
+function historyHeaders({
+  Recording,
+  PurgeIndex,
+}: Pick<KeyVersions, "Recording" | "PurgeIndex">): Record<string, string> {
+  return {
+    "X-Proconsul-History": Recording,
+    ...(PurgeIndex === 0 ? {} : { "X-Proconsul-Purge-Index": String(PurgeIndex) }),
+  };
+}
+
 async function versions(
   request: RoutedRequest,
   context: HttpContext,
@@ -78,7 +88,7 @@ async function versions(
   const Version = isOne ? indexParam(query, "version", 1) : 0;
   const args = { ...readParams(request, context), Key, Version, WithValues: isOne || query.has("values") };
   const reply = await context.rpc.call(methods.kvsVersions, args, request.signal).catch(rethrow);
-  const headers = { ...readHeaders(reply), [recordingHeader]: reply.Recording };
+  const headers = { ...readHeaders(reply), ...historyHeaders(reply) };
   const first = reply.Versions?.[0];
   const isRaw = isOne && query.has("raw");
   if (first === undefined || (isRaw && first.Deleted)) return plainResponse(404, "", headers);
@@ -97,7 +107,7 @@ async function deletedKeys(
   const reply = await context.rpc.call(methods.kvsDeleted, args, request.signal).catch(rethrow);
   return valueResponse(request, [deletedJson, reply.Keys ?? []], {
     ...readHeaders(reply),
-    [recordingHeader]: reply.Recording,
+    ...historyHeaders(reply),
     "X-Proconsul-Total-Count": String(reply.Total),
     ...(reply.Next === "" ? {} : { "X-Proconsul-Next": escapeCursor(reply.Next) }),
   });

@@ -208,6 +208,21 @@ describe("revert and purge", () => {
     expect(await world.rows("d/?deleted&after=d%2Fa")).toMatchObject([{ Key: "d/b" }]);
   });
 
+  test("both reads report the last purge, also for a key without versions", async () => {
+    const world = new World();
+    const purgeIndexes = (): Promise<unknown[]> =>
+      Promise.all(
+        ["a?versions", "none?versions", "?deleted"].map(
+          async (target) => (await world.send(`GET kv/${target}`)).headers["X-Proconsul-Purge-Index"],
+        ),
+      );
+    await world.put("a", "one");
+    expect(await purgeIndexes()).toEqual([undefined, undefined, undefined]);
+    await world.send("PUT kv-history/purge?key=other");
+    await world.put("a", "two");
+    expect(await purgeIndexes()).toEqual(["2", "2", "2"]);
+  });
+
   test("purge removes old values from reads and snapshots, and leaves other keys", async () => {
     const world = new World();
     await world.put("s/a", "leaked", "new");

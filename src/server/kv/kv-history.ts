@@ -65,11 +65,15 @@ async function versions(
   caller: Caller,
 ): Promise<KeyVersions> {
   const { Key, Version, WithValues } = request;
-  const { value, meta } = await blockingRead({ server, caller }, request, (scope) => kvVersions(scope, Key));
+  let PurgeIndex = 0;
+  const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
+    PurgeIndex = readKeyHistory(scope).purgeIndex;
+    return kvVersions(scope, Key);
+  });
   const Versions = value
     .filter((one) => (Version === 0 || one.Version === Version) && !(WithValues && one.ValueOmitted))
     .map((one) => withAuthor(caller, WithValues ? one : { ...one, Value: null }));
-  return { Versions, Recording: recordingOf({ server, scope: caller.scope }, Key), ...meta };
+  return { Versions, Recording: recordingOf({ server, scope: caller.scope }, Key), PurgeIndex, ...meta };
 }
 
 async function deleted(
@@ -79,10 +83,12 @@ async function deleted(
 ): Promise<DeletedKeys> {
   const { Prefix: prefix, After: after, Limit: limit, All: all } = request;
   let aclFilter = new AclFilter(caller);
+  let PurgeIndex = 0;
   const { value, meta } = await blockingRead({ server, caller }, request, (scope) => {
     const { authorizer } = caller;
     aclFilter = new AclFilter(caller);
     aclFilter.pinPermissions();
+    PurgeIndex = readKeyHistory(scope).purgeIndex;
 
     const mayReadAll = authorizer.isUnlimited;
     const mayReadSome = authorizer.maySome("key:read");
@@ -105,6 +111,7 @@ async function deleted(
     Total,
     Next,
     Recording: recordingOf({ server, scope: caller.scope }, prefix),
+    PurgeIndex,
     ...aclFilter.markFiltered(meta),
   };
 }

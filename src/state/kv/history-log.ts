@@ -55,6 +55,8 @@ export class KvHistoryLog extends HistoryLog<KeyChange> {
   listedBaseBytes = 0;
   /** Largest value that this server has seen written. Predicts compactions, and decides no outcome. */
   valueBytesPeak = 0;
+  /** Index of the last purge that this server has applied; 0 if none. Is in no snapshot, and decides no outcome. */
+  purgeIndex = 0;
   /** The changes that wait for a compaction. Exists only within a command. */
   #backlog: KeyChange[] | undefined;
 
@@ -66,6 +68,7 @@ export class KvHistoryLog extends HistoryLog<KeyChange> {
     copy.#used = { ...this.#used };
     copy.listedBaseBytes = this.listedBaseBytes;
     copy.valueBytesPeak = this.valueBytesPeak;
+    copy.purgeIndex = this.purgeIndex;
     return copy;
   }
 

@@ -211,6 +211,7 @@ export function* purgeHistory(
   const log = kvMetadataLog.write(scope);
   yield* log.replace(yield* log.filter(({ Key }) => !matches(Key)));
   yield* eraseReplaced(scope, matches);
+  kvHistoryLog.write(scope).purgeIndex = index;
   markChanged(scope, index);
 }
 

@@ -63,6 +63,11 @@ const responseHeaders: Readonly<Record<string, ResponseHeader>> = {
   "X-Proconsul-Total-Count": { type: "integer", description: "Results on all pages.", parameters: ["after"] },
   "X-Proconsul-Hidden-Count": { type: "integer", description: "Events of sequence keys that were left out." },
   "X-Proconsul-History": { type: "string", description: "State of the recording.", operations: [keyRead] },
+  "X-Proconsul-Purge-Index": {
+    type: "integer",
+    description: "Index of the namespace's last purge.",
+    operations: [keyRead],
+  },
   "X-Proconsul-At": { type: "integer", description: "Index of the keys, for `at`.", operations: [keyRead] },
   "X-Proconsul-Cut-Off": { type: "boolean", description: "The search ended early.", operations: [keyRead] },
   "X-Proconsul-Max-Value-Size": {

@@ -11,6 +11,8 @@ import { ItemCopy } from "../queues/item-copy.ts";
 const emptyJson = { omitEmptyJson: true } as const;
 const emptyWire = { omitEmptyWire: true } as const;
 const omittedFlag = field(bool, { ...emptyJson, ...emptyWire });
+/** Index of the namespace's last purge; 0 if the server knows of none. The reply's list already reflects it. */
+const purgeIndex = field(uint, emptyWire);
 
 const change = {
   Key: byteStr,
@@ -93,6 +95,7 @@ export type KeyVersionsRequest = Infer<typeof KeyVersionsRequest>;
 export const KeyVersions = struct("KeyVersions", {
   Versions: list(KeyVersion),
   Recording: str,
+  PurgeIndex: purgeIndex,
   ...queryMeta,
 });
 export type KeyVersions = Infer<typeof KeyVersions>;
@@ -117,6 +120,7 @@ export const DeletedKeys = struct("DeletedKeys", {
   /** Cursor for the next page; "" at the end. */
   Next: byteStr,
   Recording: str,
+  PurgeIndex: purgeIndex,
   ...queryMeta,
 });
 export type DeletedKeys = Infer<typeof DeletedKeys>;

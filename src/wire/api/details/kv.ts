@@ -49,7 +49,8 @@ history does not list. \`MayBeIncomplete\` means that the server cannot count th
 limits may have dropped some.
 
 These reads can block. Their header \`X-Proconsul-History\` is \`on\` if earlier values are kept, \`changes\` if only the
-changes are listed, \`off\`, or \`mixed-cluster\`.`;
+changes are listed, \`off\`, or \`mixed-cluster\`. \`X-Proconsul-Purge-Index\` is the index of the namespace's last purge.
+It is absent if the server has applied none since it loaded a snapshot.`;
 
 export const keyWriteDetails = `\`ttl\` is at least one millisecond, and works with \`cas\`, \`acquire\` and \`release\`.
 After an election, no key expires for 10 seconds. In addition, each key gets back up to 5 minutes of the time that it had
