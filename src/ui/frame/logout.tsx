@@ -2,7 +2,7 @@
  * Ends a login. The page first drops what it shows and holds, and then reloads, which also stops its requests and
  * frees its memory.
  */
-import { effect } from "@preact/signals";
+import { computed } from "@preact/signals";
 import { render, type JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { logOut } from "../../client/acl/login.ts";
@@ -23,6 +23,8 @@ const revocationTimeoutMs = 15_000;
 
 /** A tab with a login sets such an entry of localStorage while it has unsaved input. It holds no data. */
 const unsavedPrefix = "proconsul-unsaved ";
+/** Names, in sessionStorage, the entry that the tab's previous document has left for its stored drafts. */
+const leftEntryKey = "proconsul-left-entry";
 
 /** `self` describes the token: null if the agent cannot, and undefined if it has not answered. */
 export function endLogin(ui: Ui, self: Login | null | undefined): void {
@@ -73,16 +75,31 @@ export function watchLogin(ui: Ui): () => void {
   return () => watching.abort();
 }
 
-/** Lets a logout in another tab know of this tab's drafts, even while the browser has frozen this one. */
+/**
+ * Lets a logout in another tab know of this tab's drafts, even while the browser has frozen this one, or it shows
+ * another site. Closing the tab looks the same, and the browser can reopen it with its drafts.
+ */
 function announceDrafts({ access, drafts }: Ui, signal: AbortSignal): void {
+  // Each document has its own entry, since a duplicated tab copies sessionStorage.
   const key = `${unsavedPrefix}${Math.random()}`;
-  const stop = effect(() => {
-    if (access.token.value === "" || !drafts.hasAny.value) return undefined;
-    ignoringStorageErrors(() => localStorage.setItem(key, ""));
-    return () => localStorage.removeItem(key);
+  const hasDrafts = computed(() => access.token.value !== "" && drafts.hasAny.value);
+  const announce = (isUnsaved: boolean): void =>
+    ignoringStorageErrors(() => (isUnsaved ? localStorage.setItem(key, "") : localStorage.removeItem(key)));
+  const stop = hasDrafts.subscribe(announce);
+  ignoringStorageErrors(() => {
+    localStorage.removeItem(sessionStorage.getItem(leftEntryKey) ?? "");
+    sessionStorage.removeItem(leftEntryKey);
   });
-  addEventListener("pagehide", stop, { signal });
-  signal.addEventListener("abort", stop);
+
+  const leave = (): void => {
+    stop();
+    if (hasDrafts.peek()) ignoringStorageErrors(() => sessionStorage.setItem(leftEntryKey, key));
+  };
+  addEventListener("pagehide", leave, { signal });
+  signal.addEventListener("abort", () => {
+    stop();
+    if (ignoringStorageErrors(() => sessionStorage.getItem(leftEntryKey)) !== key) announce(false);
+  });
 }
 
 /** `dropToken` runs once the editors have closed, since they store their drafts then. */

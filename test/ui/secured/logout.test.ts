@@ -105,6 +105,23 @@ describeInBrowser("a logout", () => {
     expect(problems).toEqual([]);
   });
 
+  test("asks for the draft of a tab that shows another site, until that tab discards it", async () => {
+    const { page: away } = await openPageInNewContext(keyUrl);
+    await logIn(away, managementToken, { isPersistent: true });
+    await typeDraft(away, "unsaved");
+    await away.goto(new URL("/v1/status/leader", ui).href);
+
+    const { page } = await openPageBeside(away, `${ui}/more`);
+    const asked = page.waitForEvent("dialog").then((question) => question.dismiss());
+    await page.getByText("Logged in", { exact: true }).click();
+    await page.getByRole("button", { name: "Log out" }).click();
+    await asked;
+
+    await away.goto(`${keyUrl}?do=write`);
+    await away.getByRole("button", { name: /^Discard/u }).click();
+    await until("no tab has a draft", async () => !(await storageOf(page)).includes("proconsul-unsaved"));
+  });
+
   test("reaches a duplicated tab, which has its own copy of the token", async () => {
     const { page } = await openPage(keyUrl);
     await logIn(page, managementToken);
