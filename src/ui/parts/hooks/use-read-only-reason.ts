@@ -8,11 +8,12 @@ import { useText, useUi } from "../ui.ts";
 const text = messages({
   en: {
     leaderless: "No cluster leader: writes are unavailable.",
-    denied: (path: string) => `This token lacks key:write on “${path}”.`,
+    denied: (path: string) =>
+      `This token lacks key:write on ${path === "" ? "the root folder" : `“${path}”`}.`,
   },
   zh: {
     leaderless: "集群没有 Leader，暂时无法写入。",
-    denied: (path: string) => `此令牌缺少对“${path}”的 key:write 权限。`,
+    denied: (path: string) => `此令牌缺少对${path === "" ? "根目录" : `“${path}”`}的 key:write 权限。`,
   },
 });
 

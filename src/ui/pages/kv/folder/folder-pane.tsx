@@ -19,7 +19,7 @@ import { ActionButtons, ActionMenu, usePathActions } from "../bulk/path-actions.
 import type { Selection } from "../selection.ts";
 import { useReadOnlyReason } from "../../../parts/hooks/use-read-only-reason.ts";
 import { usePageStyle } from "../../../parts/page-style.ts";
-import { Absent } from "../../../parts/absent.tsx";
+import { Absent, ShownSource } from "../../../parts/absent.tsx";
 import style from "../../../style/key-panes.css" with { type: "text" };
 import { FolderTable } from "./folder-table.tsx";
 import { text } from "./text.ts";
@@ -33,6 +33,8 @@ export function FolderPane({ prefix }: { readonly prefix: string }): JSX.Element
   const words = useText(text);
   const { router, language } = useUi();
   const count = useLive(countBelow(prefix));
+  // Only `Absent` can tell an empty folder from a hidden one.
+  const total = count.value.value ?? 0;
   const actions = usePathActions();
   const view = (["deleted", "compare"] as const).find((name) => name === router.query.value.get("view"));
   const disabledReason = useReadOnlyReason(prefix);
@@ -42,11 +44,7 @@ export function FolderPane({ prefix }: { readonly prefix: string }): JSX.Element
   return (
     <>
       <PageTitle title={prefix === "" ? words.keys : labelOf(prefix)}>
-        <span class="quiet">
-          {count.value.value === undefined
-            ? ""
-            : words.below(renderCount(count.value.value, language.value), count.value.value)}
-        </span>
+        <span class="quiet">{total === 0 ? "" : words.below(renderCount(total, language.value), total)}</span>
         <span class="gap" />
         <CopyCommands commands={listCommands(target, prefix)} />
       </PageTitle>
@@ -90,7 +88,9 @@ export function FolderPane({ prefix }: { readonly prefix: string }): JSX.Element
               keys === 0 ? <EmptyFolder prefix={prefix} isReadOnly={disabledReason !== undefined} /> : null
             }
           </Loaded>
-          <FolderTable prefix={prefix} actions={actions} disabledReason={disabledReason} />
+          <ShownSource.Provider value={count}>
+            <FolderTable prefix={prefix} actions={actions} disabledReason={disabledReason} />
+          </ShownSource.Provider>
         </>
       )}
     </>

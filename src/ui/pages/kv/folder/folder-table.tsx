@@ -6,6 +6,7 @@ import { childrenOf } from "../../../data/sources/keys.ts";
 import { arrangeChildren } from "../../../model/kv/folders.ts";
 import { inlineBytesMax } from "../../../model/kv/value.ts";
 import { lazy } from "../../../parts/lazy.ts";
+import { Absent } from "../../../parts/absent.tsx";
 import { ProblemPanel } from "../../../parts/loaded.tsx";
 import { usePageStyle } from "../../../parts/page-style.ts";
 import { useText, useUi } from "../../../parts/ui.ts";
@@ -142,7 +143,11 @@ function FolderFilter({
         spellcheck={false}
         onInput={({ currentTarget }) => router.setQuery({ filter: currentTarget.value, page: undefined })}
       />
-      {isEmpty ? <span role="status">{words.nothingFound(filter)}</span> : null}
+      {isEmpty ? (
+        <div role="status">
+          <Absent>{words.nothingFound(filter)}</Absent>
+        </div>
+      ) : null}
     </div>
   );
 }

@@ -6,6 +6,8 @@ import { kvSearch, type KvSearchResult } from "../../../../client/kv/search.ts";
 import { markHits, searchWords } from "../../../model/kv/marks.ts";
 import type { TreeRow } from "../../../model/kv/tree.ts";
 import type { AgentApi } from "../../../data/live.ts";
+import { countBelow } from "../../../data/sources/keys.ts";
+import { Absent, ShownSource } from "../../../parts/absent.tsx";
 import { ErrorMessage } from "../../../parts/error-message.tsx";
 import { useProblemText } from "../../../parts/loaded.tsx";
 import { useText, useUi } from "../../../parts/ui.ts";
@@ -188,14 +190,38 @@ function SearchStatus({ search }: { readonly search: KeySearch }): JSX.Element {
   const { value: error } = search.error;
   if (error !== undefined) return <ErrorMessage text={problemText(error)} />;
   if (response === undefined) return <p class="quiet">{words.searching}</p>;
+
   const count = renderCount(response.keys.length, language.value);
+  const limitations = [
+    response.isCutOff && words.cutOff,
+    search.inValues && !response.sawValues && words.namesOnly,
+  ]
+    .filter(Boolean)
+    .join(" ");
   return (
-    <p class="quiet" role="status">
-      {response.keys.length === 0
-        ? words.nothingFound(search.words.join(" "))
-        : words.found(response.next === undefined ? count : `${count}+`)}
-      {response.isCutOff ? ` ${words.cutOff}` : ""}
-      {search.inValues && !response.sawValues ? ` ${words.namesOnly}` : ""}
-    </p>
+    <div class="quiet" role="status">
+      {response.keys.length === 0 ? (
+        <NoMatch typed={search.words.join(" ")} />
+      ) : (
+        <p>{words.found(response.next === undefined ? count : `${count}+`)}</p>
+      )}
+      {limitations === "" ? null : <p>{limitations}</p>}
+    </div>
+  );
+}
+
+/** A search covers all keys, so their count tells if ACLs hide some. */
+function NoMatch({ typed }: { readonly typed: string }): JSX.Element {
+  const words = useText(text);
+  const all = useLive(countBelow(""));
+  if (all.value.value === undefined && all.freshness.value.problem === undefined) {
+    return <p>{words.searching}</p>;
+  }
+  return (
+    <ShownSource.Provider value={all}>
+      <Absent>
+        <p>{words.nothingFound(typed)}</p>
+      </Absent>
+    </ShownSource.Provider>
   );
 }

@@ -31,6 +31,7 @@ const text = messages({
       `Leaves out ${plural(count, "key", "keys")} that expired or that a session held.`,
     hidden: "ACLs may hide further deleted keys from you.",
     restored: (count: number, total: number) => `Restored ${count} of ${plural(total, "key", "keys")}.`,
+    why: "Everything that watches these keys receives the restored values at once.",
     changed: "The key exists again, or its history has changed",
   },
   zh: {
@@ -43,6 +44,7 @@ const text = messages({
     exempt: (count: number) => `不包括 ${count} 个已过期或曾被会话持有的键。`,
     hidden: "ACL 可能对您隐藏了其他已删除的键。",
     restored: (count: number, total: number) => `已恢复 ${count} / ${total} 个键。`,
+    why: "所有监视这些键的程序会立即收到恢复后的值。",
     changed: "键已重新存在，或其历史记录已变化",
   },
 });
@@ -74,7 +76,7 @@ async function readDeletion(agent: AgentApi, prefix: string): Promise<Deletion> 
 
 export function RestoreDeletionDialog({ prefix }: { readonly prefix: string }): JSX.Element {
   const words = useText(text);
-  const { restore, restoreWhy } = useText(historyText);
+  const { restore } = useText(historyText);
   const { notices } = useUi();
   const { value: deletion, error } = usePlan(prefix, readDeletion);
   const [doneCount, setDoneCount] = useState(0);
@@ -107,7 +109,7 @@ export function RestoreDeletionDialog({ prefix }: { readonly prefix: string }): 
       ) : (
         <Extent {...deletion} />
       )}
-      <p class="quiet">{restoreWhy}</p>
+      <p class="quiet">{words.why}</p>
       {doneCount > 0 ? <p class="quiet">{report()}</p> : null}
     </WriteDialog>
   );
