@@ -3,6 +3,7 @@ import { afterAll, beforeAll, expect, test } from "bun:test";
 import type { Locator, Page } from "playwright-core";
 import { ApiCaller } from "../support/api-caller.ts";
 import { accessibilityViolations, describeInBrowser, followLink, openPage } from "../support/browser.ts";
+import { prolongUndo } from "../support/lost-replies.ts";
 import { managementToken, startUiCluster, type UiCluster } from "../support/ui-cluster.ts";
 
 let agent: UiCluster;
@@ -191,6 +192,80 @@ describeInBrowser("a key history without values", () => {
     await button(dialog, "Delete").click();
     await page.getByText("Deleted 130 keys.").waitFor();
     expect(await root.send("GET kv/parts/?keys")).toStartWith("404 ");
+  });
+
+  test.each([
+    ["probe", 502],
+    ["batch", 413],
+  ])("a deletion is offered in parts if a proxy refuses the %s", async (refused, status) => {
+    await fill(`${refused}/`, 70, 1);
+    const { page } = await open("kv");
+    let count = 0;
+    await page.route("**/v1/kv-batch*", (route) => {
+      count += 1;
+      return refused === "batch" && count === 1
+        ? route.fallback()
+        : route.fulfill({ status, body: "<html>" });
+    });
+    const dialog = await askToDelete(page, `kv/${refused}/`);
+    if (refused === "batch") await button(dialog, "Delete").click();
+    await dialog.getByText("The deletion needs 2 parts").waitFor();
+    expect(await root.json<string[]>(`GET kv/${refused}/?keys`)).toHaveLength(70);
+    await button(dialog, "Delete").click();
+    await page.getByText("Deleted 70 keys.").waitFor();
+  });
+
+  test("Restore outlasts an eviction and an earlier purge, and reads no list", async () => {
+    await root.json("PUT kv-history/rule", { Prefix: "evicted/", MaxBytes: 8_000 });
+    await fill("evicted/a/", 4, 1_000);
+    await root.json("PUT kv-history/purge?key=evicted/&recurse");
+    const { page } = await open("kv");
+    const requests: string[] = [];
+    page.on("request", (request) => void requests.push(request.url()));
+    await prolongUndo(page);
+    await button(await askToDelete(page, "kv/evicted/a/"), "Delete").click();
+    await button(page, "Restore").waitFor();
+
+    await fill("evicted/b/", 8, 1_000);
+    await root.json("DELETE kv/evicted/b/?recurse");
+    expect(await root.json<unknown[]>("GET kv/evicted/a/?deleted&all")).toEqual([]);
+    await button(page, "Restore").click();
+    await page.locator(".notice").getByText("Restored 4 of 4").waitFor();
+    expect(requests.filter((url) => /[?&]deleted\b/u.test(url))).toEqual([]);
+  });
+
+  test("Restore skips a key that was purged while the deletion's report was open", async () => {
+    await fill("report/", 3, 1);
+    const { page } = await open("kv");
+    await prolongUndo(page);
+    const dialog = await askToDelete(page, "kv/report/");
+    await dialog.getByText("3 keys").waitFor();
+    await write("report/0", "changed");
+    const started = page.waitForResponse(/report\/0\?.*versions/u);
+    await button(dialog, "Delete").click();
+    await dialog.getByText("report/0: Someone else changed it").waitFor();
+    await started;
+
+    await root.json("PUT kv-history/purge?key=report/1");
+    await button(dialog, "Close").click();
+    await button(page, "Restore").click();
+    await page.getByText("Its history was purged: report/1").waitFor();
+    expect(await root.json<string[]>("GET kv/report/?keys")).toEqual(["report/0", "report/2"]);
+  });
+
+  test("a search and a folder do not call hidden keys absent", async () => {
+    await write("unseen/key", "value");
+    await root.json("PUT acl/policy", { Name: "app", Rules: 'key_prefix "app/" { policy = "read" }' });
+    const reader = await root.withNewToken({ Policies: [{ Name: "app" }] });
+    const { page } = await open("kv?q=unseen", reader);
+    const hidden = page.getByText("Nothing here is visible to this token.").first();
+    await hidden.waitFor();
+    expect(await page.getByText("No keys match").count()).toBe(0);
+    await followLink(page, urlOf("kv/unseen/"));
+    await page.getByText('key_prefix "unseen/"').first().waitFor();
+    expect(await page.getByText("0 keys").count()).toBe(0);
+
+    await (await open("kv?q=nowhere")).page.getByText("No keys match").waitFor();
   });
 
   test("a deletion's dialog says that the history cannot hold the values, and the loss is counted", async () => {

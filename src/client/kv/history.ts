@@ -52,6 +52,8 @@ export interface KvDeletedKey extends KvChange {
 export interface KvHistoryReading<Row> extends KvReading<readonly Row[]> {
   /** `on`; `changes` if no values are kept; `off`; `mixed-cluster` while a server lacks this history. */
   readonly recording: string;
+  /** Index of the namespace's last purge, of any key; 0 if the agent reports none. */
+  readonly purgeIndex: number;
   /** Cursor of the next page; `undefined` at the end. */
   readonly next: string | undefined;
 }
@@ -70,6 +72,7 @@ async function read(client: HttpClient, key: string, options: KeyReadOptions): P
     found: reply.status === 404 ? [] : toList(parseExactJson(text)).map((row) => toRecord(row, "a version")),
     index: reply.indexText ?? "0",
     recording,
+    purgeIndex: Number(reply.header("x-proconsul-purge-index") ?? 0),
     next: next === undefined ? undefined : decodeURIComponent(next),
     header: (name) => reply.header(name),
   };
@@ -108,8 +111,8 @@ export async function kvVersions(
   options: ReadOptions & { readonly withValues?: boolean } = {},
 ): Promise<KvHistoryReading<KvVersion>> {
   const query = { versions: "", values: options.withValues === true ? "" : undefined };
-  const { found, index, recording, next } = await read(client, key, { ...options, query });
-  return { found: found.map(toVersion), index, recording, next };
+  const { found, index, recording, purgeIndex, next } = await read(client, key, { ...options, query });
+  return { found: found.map(toVersion), index, recording, purgeIndex, next };
 }
 
 /** Reads one version with its value; `undefined` if it is not retained. */
@@ -154,8 +157,8 @@ export async function kvDeletedKeys(
   prefix: string,
   options: DeletedPageOptions = {},
 ): Promise<KvHistoryReading<KvDeletedKey>> {
-  const { found, index, recording, next } = await readDeleted(client, prefix, options);
-  return { found, index, recording, next };
+  const { found, index, recording, purgeIndex, next } = await readDeleted(client, prefix, options);
+  return { found, index, recording, purgeIndex, next };
 }
 
 /** As `kvDeletedKeys`, for all pages. The headers are those of the first. */

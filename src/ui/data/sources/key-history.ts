@@ -30,7 +30,7 @@ async function orUnsupported<Row>(reading: Promise<KvHistoryReading<Row>>): Prom
       error instanceof ClientUseError ||
       (error instanceof StatusError && hasCode(error.body, codes.missingKey));
     if (!isIgnored && problemOf(error)?.kind !== "absent") throw error;
-    return { value: { found: [], recording: "unsupported", next: undefined }, index: "0" };
+    return { value: { found: [], recording: "unsupported", purgeIndex: 0, next: undefined }, index: "0" };
   }
 }
 

@@ -40,8 +40,15 @@ test.each([
   expect(fateOf(versions, 5)).toBe(fate);
 });
 
-test("without a history, a write is no purge", () => {
-  const replaced = ["changes", "off"].map((recording) => isPurged({ found: [version(7)], recording }, 5));
-  const deleted = ["off", "unsupported"].map((recording) => isPurged({ found: [], recording }, 5));
-  expect([...replaced, ...deleted]).toEqual([true, false, true, false]);
+test.each([
+  ["limits, without a purge", false, { purgeIndex: 0, found: [version(7)] }, { CreateIndex: 1 }],
+  ["limits, after an earlier purge", false, { purgeIndex: 6, found: [version(7)] }, { CreateIndex: 1 }],
+  ["a deletion after a purge", false, { purgeIndex: 3, found: [] }, undefined],
+  ["nothing but a purge of other keys", false, { purgeIndex: 10, found: [deletion, omitted] }, undefined],
+  ["an overwrite and a purge", true, { purgeIndex: 8, found: [version(9), version(7)] }, { CreateIndex: 1 }],
+  ["a deletion and a purge", true, { purgeIndex: 8, found: [] }, undefined],
+  ["a deletion, a purge and a write", true, { purgeIndex: 8, found: [version(9)] }, { CreateIndex: 9 }],
+] as const)("a value that met %s is purged: %p", (...row) => {
+  const [, expected, history, current] = row;
+  expect(isPurged(history, 5, current)).toBe(expected);
 });

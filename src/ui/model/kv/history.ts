@@ -1,6 +1,7 @@
 /** Tells what the key history keeps, and what it has lost. */
 import type { KvHistoryRule } from "../../../client/kv/history-rules.ts";
 import type { KvDeletedKey, KvVersion } from "../../../client/kv/history.ts";
+import type { KvPair } from "../../../client/kv/kv.ts";
 
 /** Tests if the history records changes, with or without their values. */
 export function listsChanges(recording: string): boolean {
@@ -48,12 +49,17 @@ export function fateOf(versions: readonly ListedVersion[], index: number): Value
   return versions.some(({ Version, Deleted }) => Deleted && Version > index) ? "deleted" : "replaced";
 }
 
-/** Tests if a purge may have removed the value that a key had at `index`. */
+/**
+ * Tests if a purge has removed the value that a key had at `index`. `current` is the key's entry. Limits remove
+ * versions too, so the namespace's last purge must be later than the value.
+ */
 export function isPurged(
-  { found, recording }: { readonly found: readonly ListedVersion[]; readonly recording: string },
+  { found, purgeIndex }: { readonly found: readonly ListedVersion[]; readonly purgeIndex: number },
   index: number,
+  current: Pick<KvPair, "CreateIndex"> | undefined,
 ): boolean {
-  // Without a history, every write would look like a purge. So only a deletion counts then.
-  const canTell = listsChanges(recording) || (recording !== "unsupported" && found.length === 0);
-  return canTell && fateOf(found, index) === "unlisted";
+  if (purgeIndex <= index || fateOf(found, index) !== "unlisted") return false;
+  const wasDeleted = current === undefined || current.CreateIndex > index;
+  // A purge of an existing key leaves the version that is current then, so an earlier purge does not explain the gap.
+  return wasDeleted || found.some(({ Version }) => Version <= purgeIndex);
 }

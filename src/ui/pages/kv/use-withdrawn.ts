@@ -15,7 +15,11 @@ export function useWithdrawn({ Key, CreateIndex, ModifyIndex }: KvPair): boolean
   const history = versions.value.value;
   if (state === undefined) return undefined;
   if (state.pair?.CreateIndex === CreateIndex) {
-    return state.pair.ModifyIndex !== ModifyIndex && history !== undefined && isPurged(history, ModifyIndex);
+    return (
+      state.pair.ModifyIndex !== ModifyIndex &&
+      history !== undefined &&
+      isPurged(history, ModifyIndex, state.pair)
+    );
   }
 
   if (versions.freshness.value.problem !== undefined) return true;

@@ -1,6 +1,7 @@
 /** Dialog for bulk KV operations: preview, progress, cancellation and report. */
 import type { ComponentChildren, JSX, Ref } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
+import { StatusError } from "../../../../client/http/errors.ts";
 import type { PlannedStep } from "../../../model/kv/plans.ts";
 import { useText, useUi } from "../../../parts/ui.ts";
 import { renderCount, type Language } from "../../../text/language.ts";
@@ -19,6 +20,10 @@ export interface BatchProps {
   readonly batches: readonly KeyBatch[] | undefined;
   /** True if the preview has a choice or a warning that the user must see before starting. */
   readonly needsReview?: boolean;
+  /** Called at the start of each attempt. */
+  readonly onStart?: () => void;
+  /** Called if an atomic batch is refused for its size. The dialog returns to the preview. Keep the same steps. */
+  readonly onTooLarge?: () => void;
   /** Called after the dialog closes if any step succeeded or may have, even if the run was stopped. */
   readonly onDone: (done: readonly PlannedStep[], unknown: readonly PlannedStep[]) => void;
   /** Preview and options. */
@@ -107,7 +112,7 @@ interface Run {
   readonly start: () => Promise<boolean>;
 }
 
-function useRun({ batches = [], onDone }: BatchProps): Run {
+function useRun({ batches = [], onStart, onTooLarge, onDone }: BatchProps): Run {
   const words = useText(text);
   const { notices } = useUi();
   const runner = useWrite();
@@ -117,15 +122,27 @@ function useRun({ batches = [], onDone }: BatchProps): Run {
   const finish = useRef<() => Promise<void>>(undefined);
   useEffect(() => () => void finish.current?.(), []);
 
-  const write = async (perform: Perform, signal: AbortSignal): Promise<void> => {
+  /** Resolves to false if the user must confirm again. */
+  const write = async (perform: Perform, signal: AbortSignal): Promise<boolean> => {
     setStarted(started ?? batches);
+    onStart?.();
     for (const batch of started ?? batches) {
-      await perform(keyBatch, batch, { outcomes, signal, onProgress: () => setProgress(outcomes.size) });
+      try {
+        await perform(keyBatch, batch, { outcomes, signal, onProgress: () => setProgress(outcomes.size) });
+      } catch (error) {
+        const isTooLarge = batch.isAtomic === true && error instanceof StatusError && error.status === 413;
+        if (!isTooLarge || onTooLarge === undefined || signal.aborted) throw error;
+        setStarted(undefined);
+        onTooLarge();
+        return false;
+      }
     }
+    return true;
   };
 
   const start = async (): Promise<boolean> => {
-    const isOver = await runner.run((perform, signal) => {
+    let isOver = false;
+    await runner.run(async (perform, signal) => {
       const writing = write(perform, signal);
       // Closing stops the run, but the toast and its undo must include the request in flight.
       finish.current = async () => {
@@ -136,7 +153,7 @@ function useRun({ batches = [], onDone }: BatchProps): Run {
           notices.fail(`${words.unknown(unknown.length)} ${abbreviate(unknown.map(keyOf))}`);
         }
       };
-      return writing;
+      isOver = await writing;
     });
     return isOver && stepsWith(outcomes, "done").length === outcomes.size;
   };

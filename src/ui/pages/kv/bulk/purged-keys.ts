@@ -4,52 +4,81 @@ import { kvGetMany } from "../../../../client/kv/changes.ts";
 import { kvAllDeletedKeys } from "../../../../client/kv/history.ts";
 import { exactKey } from "../../../../client/kv/kv.ts";
 import type { AgentApi } from "../../../data/live.ts";
+import { versionsOf } from "../../../data/sources/key-history.ts";
 import { commonPrefix } from "../../../model/kv/deletion.ts";
 
-const timeoutMs = 5_000;
+const pollTimeoutMs = 5_000;
+const listTimeoutMs = 30_000;
+
+/** Resolves to undefined if the read fails. */
+async function tryRead<T>(
+  signal: AbortSignal,
+  read: (signal: AbortSignal) => Promise<T>,
+): Promise<T | undefined> {
+  try {
+    return await read(signal);
+  } catch (error) {
+    if (!signal.aborted && problemOf(error) === undefined) throw error;
+    return undefined;
+  }
+}
+
+/** Reads an index that lies between the earlier purges of a key's namespace and the later ones. */
+export function readHistoryIndex(agent: AgentApi, key: string): Promise<number | undefined> {
+  return tryRead(AbortSignal.timeout(pollTimeoutMs), async (signal) =>
+    Number((await versionsOf(key).read(agent, { signal })).index),
+  );
+}
 
 export class PurgedKeys {
   readonly #keys: readonly string[];
-  readonly #mayOverflow: boolean;
-  /** Keys that the history has listed. The others may never have fitted into it. */
-  readonly #listed = new Set<string>();
   readonly #purged = new Set<string>();
+  /** The purges up to this index precede the deletion, or have been checked. */
+  #checkedIndex: number | undefined;
+  #isTotal = false;
 
-  /** With `mayOverflow`, a limit may drop a part of the keys, so only the loss of all counts as a purge. */
-  constructor(keys: readonly string[], mayOverflow: boolean) {
+  /** `startIndex` is `readHistoryIndex` at the time of the deletion. Without it, the first refresh reads it. */
+  constructor(keys: readonly string[], startIndex: number | undefined) {
     this.#keys = keys;
-    this.#mayOverflow = mayOverflow;
+    this.#checkedIndex = startIndex;
   }
 
   has(key: string): boolean {
-    return this.isTotal || this.#purged.has(key);
+    return this.#purged.has(key);
   }
 
-  /** True if nothing that the history listed is left. */
+  /** True if a purge has left no key to restore. */
   get isTotal(): boolean {
-    return this.#purged.size > 0 && this.#purged.size === this.#listed.size;
+    return this.#isTotal;
   }
 
-  /** Compares the history with the earlier reads. A failed read changes nothing, and Consul has no history. */
+  /** Costs one small request, unless there is a new purge. A failed read changes nothing. */
   async refresh(agent: AgentApi): Promise<void> {
-    const signal = AbortSignal.timeout(timeoutMs);
-    try {
-      const prefix = exactKey(commonPrefix(this.#keys));
-      const { found } = await kvAllDeletedKeys(agent, prefix, { all: true, signal });
-      const listed = new Set(found.map(({ Key }) => Key));
-      for (const key of this.#keys) if (listed.has(key)) this.#listed.add(key);
+    const [first = ""] = this.#keys;
+    const reading = await tryRead(AbortSignal.timeout(pollTimeoutMs), (signal) =>
+      versionsOf(first).read(agent, { signal }),
+    );
+    if (reading === undefined) return;
+    this.#checkedIndex ??= Number(reading.index);
 
-      const missing = [...this.#listed].filter((key) => !listed.has(key));
-      if (this.#mayOverflow && missing.length < this.#listed.size) return;
-      // The list also omits a key that exists again.
-      const unchecked = missing.filter((key) => !this.#purged.has(key));
-      const recreated = await kvGetMany(agent, unchecked, { signal });
-      for (const key of unchecked) {
-        if (recreated.has(key)) this.#listed.delete(key);
-        else this.#purged.add(key);
-      }
-    } catch (error) {
-      if (!signal.aborted && problemOf(error) === undefined) throw error;
-    }
+    const { purgeIndex } = reading.value;
+    if (purgeIndex <= this.#checkedIndex) return;
+    await tryRead(AbortSignal.timeout(listTimeoutMs), async (signal) => {
+      await this.#compare(agent, signal);
+      this.#checkedIndex = purgeIndex;
+    });
+  }
+
+  async #compare(agent: AgentApi, signal: AbortSignal): Promise<void> {
+    const { found } = await kvAllDeletedKeys(agent, exactKey(commonPrefix(this.#keys)), {
+      all: true,
+      signal,
+    });
+    const listed = new Set(found.map(({ Key }) => Key));
+    const missing = this.#keys.filter((key) => !listed.has(key) && !this.#purged.has(key));
+    // The list also omits a key that exists again.
+    const recreated = await kvGetMany(agent, missing, { signal });
+    for (const key of missing) if (!recreated.has(key)) this.#purged.add(key);
+    this.#isTotal = this.#purged.size > 0 && !this.#keys.some((key) => listed.has(key));
   }
 }

@@ -17,22 +17,22 @@ const purgePollMs = 1_000;
 
 type Offer = NonNullable<Notice["act"]>;
 
-/** Removes the toast with `offer` once all its keys are purged. Ends when no toast has it. */
+/** Removes the toast with `offer` once all its keys are purged. Ends with that toast. */
 async function followPurges({ live, notices }: Ui, offer: Offer, purged: PurgedKeys): Promise<void> {
   const findToast = (): Notice | undefined => notices.shown.peek().find(({ act }) => act === offer);
-  while (!purged.isTotal) {
+  do {
     await new Promise((resolve) => setTimeout(resolve, purgePollMs));
     if (findToast() === undefined) return;
     await purged.refresh(live.agent);
-  }
+  } while (!purged.isTotal);
   notices.dismiss(findToast()?.id ?? 0);
 }
 
 /**
  * Returns a function that builds the toast's button. The report of an incomplete undo stays until it is dismissed.
- * `mayOverflow` says that the history may not hold all the keys.
+ * A deletion that did not just happen passes the `readHistoryIndex` of its start.
  */
-export function useUndo(): (pairs: readonly KvPair[], mayOverflow?: boolean) => Promise<Offer> {
+export function useUndo(): (pairs: readonly KvPair[], startIndex?: number) => Promise<Offer | undefined> {
   const words = useText(text);
   const ui = useUi();
   const { live, notices, language } = ui;
@@ -47,14 +47,19 @@ export function useUndo(): (pairs: readonly KvPair[], mayOverflow?: boolean) => 
     return steps.length > namesMax ? `${names} ${words.andMore(number(steps.length - namesMax))}` : names;
   };
 
-  return async (pairs, mayOverflow = false) => {
+  return async (pairs, startIndex) => {
     const purged = new PurgedKeys(
       pairs.map(({ Key }) => Key),
-      mayOverflow,
+      startIndex,
     );
     const steps = planRestore(pairs);
     const outcomes = new Map<PlannedStep, StepOutcome>();
-    const offer = { label: words.restore, run: (): void => void restore() };
+    const offerRestore = (): Offer | undefined => {
+      if (purged.isTotal) return undefined;
+      const offer = { label: words.restore, run: (): void => void restore() };
+      void followPurges(ui, offer, purged);
+      return offer;
+    };
 
     let failures: readonly Notice[] = [];
 
@@ -83,12 +88,10 @@ export function useUndo(): (pairs: readonly KvPair[], mayOverflow?: boolean) => 
       });
       const lines = [...byReason].slice(0, namesMax).map(([reason, some]) => `${reason}: ${nameKeys(some)}`);
       const mayRepeat = !isOver || stepsWith(outcomes, "refused").length > 0;
-      notices.fail([report, ...lines].join("\n"), mayRepeat ? offer : undefined);
-      void followPurges(ui, offer, purged);
+      notices.fail([report, ...lines].join("\n"), mayRepeat ? offerRestore() : undefined);
     };
 
     await purged.refresh(live.agent);
-    void followPurges(ui, offer, purged);
-    return offer;
+    return offerRestore();
   };
 }

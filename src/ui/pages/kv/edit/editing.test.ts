@@ -209,6 +209,20 @@ test("a deletion empties an unedited editor and ends its undo, but leaves edits"
   expect([edited.writing.value.text, edited.editState.value]).toEqual(["mine", "both"]);
 });
 
+test("an overwrite and taking theirs keep the undo, which a later purge still reaches", async () => {
+  const fixture = new Fixture();
+  const pair = await fixture.write("one");
+  const editing = fixture.open(pair);
+  editing.receive(await fixture.write("two"));
+  editing.type("mine");
+  editing.receive(await fixture.write("three"));
+  editing.takeTheirs();
+  expect([editing.undoRevision.value, editing.outdatedIndex]).toEqual([0, pair?.ModifyIndex]);
+
+  editing.forgetEarlier();
+  expect([editing.undoRevision.value, editing.outdatedIndex]).toEqual([1, undefined]);
+});
+
 test("a purge keeps the edits and their conflict, and marks them until they are saved", async () => {
   const fixture = new Fixture();
   const pair = await fixture.write("secret");

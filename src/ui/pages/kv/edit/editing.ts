@@ -171,16 +171,14 @@ export class Editing {
   /** Erases the earlier values from the base and the undo history, after a purge. Keeps the user's edits. */
   forgetEarlier(): void {
     const [editState, now] = [this.editState.peek(), this.#now.peek()];
-    if (editState === "theirs") return this.#take(now);
-
-    if (editState === "saved") this.#rebase(now);
+    if (editState === "theirs") this.#take(now);
+    else if (editState === "saved") this.#rebase(now);
     else if (editState === "both" || now === undefined) {
       this.#base.value = withoutValue(this.#base.peek());
       this.#isPurged.value = true;
     }
     this.#writing.value = withoutOriginal(this.#writing.peek());
-    this.#heldIndex.value = now?.ModifyIndex;
-    this.#undoRevision.value += 1;
+    this.#clearUndo(now);
   }
 
   /** Forgets the entry that a new key's previous name belonged to. */
@@ -221,6 +219,7 @@ export class Editing {
   takeTheirs(): () => void {
     const [base, writing, flags] = [this.#base.peek(), this.#writing.peek(), this.#flags.peek()];
     const [expiresAtMs, heldIndex] = [this.#expiresAtMs.peek(), this.#heldIndex.peek()];
+    const isPurged = this.#isPurged.peek();
     this.#take(this.#now.peek());
     return () => {
       this.put(writing);
@@ -228,6 +227,7 @@ export class Editing {
       this.#base.value = base;
       this.#expiresAtMs.value = expiresAtMs;
       this.#heldIndex.value = heldIndex;
+      this.#isPurged.value = isPurged;
     };
   }
 
@@ -297,8 +297,17 @@ export class Editing {
     this.#rebase(pair);
     this.#flags.value = String(pair?.Flags ?? 0n);
     this.put(toEditorContent(pair?.Value ?? empty));
-    this.#heldIndex.value = pair?.ModifyIndex;
+
+    // The undo history stays, unless it may hold a deleted or a purged value.
+    const heldIndex = this.#heldIndex.peek();
+    const wasDeleted = heldIndex !== undefined && (pair === undefined || pair.CreateIndex > heldIndex);
+    if (wasDeleted || this.#isPurged.peek()) this.#clearUndo(pair);
+    this.#heldIndex.value = this.#heldIndex.peek() ?? pair?.ModifyIndex;
     this.#isPurged.value = false;
+  }
+
+  #clearUndo(current: KvPair | undefined): void {
+    this.#heldIndex.value = current?.ModifyIndex;
     this.#undoRevision.value += 1;
   }
 }

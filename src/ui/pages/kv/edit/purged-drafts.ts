@@ -3,9 +3,10 @@ import { useEffect } from "preact/hooks";
 import { problemOf } from "../../../../client/http/problem.ts";
 import { openWebClient } from "../../../../client/http/web-client.ts";
 import { kvGetMany } from "../../../../client/kv/changes.ts";
+import type { KvVersion } from "../../../../client/kv/history.ts";
 import { pause } from "../../../../lib/async/pause.ts";
 import type { AgentApi } from "../../../data/live.ts";
-import { versionsOf } from "../../../data/sources/key-history.ts";
+import { versionsOf, type History } from "../../../data/sources/key-history.ts";
 import { webClock } from "../../../data/web-clock.ts";
 import { listHeldValues, type HeldValue } from "../../../model/kv/held-values.ts";
 import { isPurged } from "../../../model/kv/history.ts";
@@ -37,6 +38,7 @@ export function PurgedDrafts(): null {
 
   const follow = async (signal: AbortSignal): Promise<void> => {
     const named = new Set<string>();
+    const checked = new Map<string, number>();
     while (!signal.aborted) {
       const held = list().filter(({ index }) => index !== undefined);
       for (const some of Map.groupBy(held, (one) => `${one.datacenter} ${one.namespace}`).values()) {
@@ -48,7 +50,11 @@ export function PurgedDrafts(): null {
           datacenter,
           namespace: namespace || undefined,
         });
-        await erasePurged(agent, some, AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]));
+        const limited = AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]);
+        await erasePurged(agent, some, { checked, signal: limited }).catch((error: unknown) => {
+          // A failed read leaves the drafts to the next poll.
+          if (!limited.aborted && problemOf(error) === undefined) throw error;
+        });
       }
 
       const keys = list().flatMap((one) => (one.isPurged === true && !named.has(one.key) ? one.key : []));
@@ -70,19 +76,37 @@ export function PurgedDrafts(): null {
   return null;
 }
 
-/** A failed read leaves the drafts to the next poll. */
-async function erasePurged(agent: AgentApi, held: readonly HeldValue[], signal: AbortSignal): Promise<void> {
-  const ignore = (error: unknown): undefined => {
-    if (!signal.aborted && problemOf(error) === undefined) throw error;
-  };
-  const keys = held.map(({ key }) => key);
-  const pairs = await kvGetMany(agent, keys, { signal }).catch(ignore);
-  if (pairs === undefined) return;
+const idOf = ({ datacenter, namespace, index, key }: HeldValue): string =>
+  `${datacenter} ${namespace} ${index} ${key}`;
 
-  for (const { key, index = 0, erase } of held) {
-    const current = pairs.get(key);
-    if (current?.ModifyIndex === index) continue;
-    const history = await versionsOf(key).read(agent, { signal }).catch(ignore);
-    if (history !== undefined && isPurged(history.value, index)) erase(current);
+/** Costs one request, unless there is a new purge. `checked` has the last purge that each value has survived. */
+async function erasePurged(
+  agent: AgentApi,
+  held: readonly HeldValue[],
+  { checked, signal }: { readonly checked: Map<string, number>; readonly signal: AbortSignal },
+): Promise<void> {
+  const readHistory = (key: string): Promise<History<KvVersion> | undefined> =>
+    versionsOf(key)
+      .read(agent, { signal })
+      .then(
+        ({ value }) => value,
+        (error: unknown) => {
+          // The token may have lost one key, which must not stop the others.
+          if (problemOf(error)?.kind !== "denied") throw error;
+          return undefined;
+        },
+      );
+
+  let purgeIndex: number | undefined;
+  for (const { key } of held) purgeIndex ??= (await readHistory(key))?.purgeIndex;
+
+  for (const one of held) {
+    const { key, index = 0, erase } = one;
+    if (purgeIndex === undefined || purgeIndex <= (checked.get(idOf(one)) ?? index)) continue;
+    const history = await readHistory(key);
+    if (history === undefined) continue;
+    const current = (await kvGetMany(agent, [key], { signal })).get(key);
+    if (isPurged(history, index, current)) erase(current);
+    else checked.set(idOf(one), purgeIndex);
   }
 }

@@ -9,9 +9,11 @@ import type { Editing } from "./editing.ts";
 export function PurgeWatch({ name, editing }: { readonly name: string; readonly editing: Editing }): null {
   const history = useLive(versionsOf(name)).value.value;
   const index = editing.outdatedIndex;
+  const current = editing.now.value;
   useEffect(() => {
-    if (history !== undefined && index !== undefined && isPurged(history, index)) editing.forgetEarlier();
-  }, [history, index]);
+    if (history === undefined || index === undefined) return;
+    if (isPurged(history, index, current)) editing.forgetEarlier();
+  }, [history, index, current]);
   return null;
 }
 
