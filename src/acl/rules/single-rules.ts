@@ -41,26 +41,38 @@ export function singleRules(policy: PolicyRules, datacenters: readonly string[])
   return [...policy.rules.rules.map((rule) => single({ rules: [rule] }, rule)), ...inBlocks];
 }
 
-/** The rules of one family, by name. */
-export class RuleFamily {
-  readonly #byName: ReadonlyMap<string, readonly SingleRule[]>;
-  readonly #names: readonly string[];
+type Named = Pick<SingleRule, "family" | "name">;
 
-  constructor(rules: readonly SingleRule[]) {
-    this.#byName = Map.groupBy(rules, ({ name }) => name);
-    this.#names = [...this.#byName.keys()].sort();
+/** A family has no space in its name. */
+const keyOf = ({ family, name }: Named): string => `${family} ${name}`;
+
+/** Rules, or references to them, by family and name. */
+export class RuleIndex<Item extends Named> {
+  readonly items: readonly Item[];
+  readonly #byKey: ReadonlyMap<string, readonly Item[]>;
+  readonly #keys: readonly string[];
+
+  constructor(items: readonly Item[]) {
+    this.items = items;
+    this.#byKey = Map.groupBy(items, keyOf);
+    this.#keys = [...this.#byKey.keys()].sort();
+  }
+
+  at(named: Named): readonly Item[] {
+    return this.#byKey.get(keyOf(named)) ?? [];
   }
 
   /** Returns the rules that can decide about a name that one of `changed` matches. */
-  around(changed: readonly SingleRule[]): readonly SingleRule[] {
-    const [all, names] = [this.#names, new Set<string>()];
-    for (const { name, isPrefix } of changed) {
-      for (let length = 0; length <= name.length; length += 1) names.add(name.slice(0, length));
-      if (!isPrefix) continue;
-      const first = firstIndexWhere(all.length, (at) => (all[at] ?? name) >= name);
-      for (let at = first; all[at]?.startsWith(name) === true; at += 1) names.add(all[at] ?? name);
+  around(changed: readonly SingleRule[]): readonly Item[] {
+    const [all, keys] = [this.#keys, new Set<string>()];
+    for (const rule of all.length === 0 ? [] : changed) {
+      const key = keyOf(rule);
+      for (let cut = rule.name.length; cut >= 0; cut -= 1) keys.add(key.slice(0, key.length - cut));
+      if (!rule.isPrefix) continue;
+      const first = firstIndexWhere(all.length, (at) => (all[at] ?? key) >= key);
+      for (let at = first; all[at]?.startsWith(key) === true; at += 1) keys.add(all[at] ?? key);
     }
-    return [...names].flatMap((name) => this.#byName.get(name) ?? []);
+    return [...keys].flatMap((key) => this.#byKey.get(key) ?? []);
   }
 }
 

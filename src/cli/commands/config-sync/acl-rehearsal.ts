@@ -21,7 +21,7 @@ import { RotatingSearch } from "../../../lib/collections/rotating-search.ts";
 import { unlessThrown } from "../../../lib/errors.ts";
 import { listAt, textAt } from "../../../lib/text/json-path.ts";
 import { AccessModel, idOf, isPolicy, storedRules, type AccessContext, type AclRow } from "./access.ts";
-import { HolderRules, RuleSplitter, type FindRow, type Holder } from "./holder-rules.ts";
+import { HolderRules, type FindRow, type Holder, type RuleQuery } from "./holder-rules.ts";
 import type { Obstacle, Rehearsal } from "./order.ts";
 
 export interface AclFacts extends Omit<AccessContext, "client"> {
@@ -41,7 +41,6 @@ interface Subject extends Holder {
   readonly staysAdmin: boolean;
   /** The number of its rows that are not yet as the files say. */
   pending: number;
-  rules?: HolderRules | undefined;
 }
 
 /** A new policy has no holders yet, and a description grants nothing. */
@@ -59,11 +58,9 @@ export class AclRehearsal implements Rehearsal {
   readonly #now: AccessModel;
   /** One row for each version, since versions are compared by identity. */
   readonly #rows = new Map<SyncObject, AclRow>();
-  /** The interim versions so far, by ID. */
-  readonly #interims = new Map<string, AclRow[]>();
   /** By the ID of each row whose grants change. */
   readonly #subjects = new Map<string, RotatingSearch<Subject>>();
-  readonly #splitter = new RuleSplitter();
+  readonly #rules = new HolderRules((id) => this.#versionsOf(id));
 
   /** `changes` lead to the state of the files. They include the deletions that tokens hold up. */
   constructor(changes: readonly PlanStep[], facts: AclFacts) {
@@ -97,16 +94,21 @@ export class AclRehearsal implements Rehearsal {
     const subjects = isPolicyOrRole(step.kind) ? this.#subjects.get(id) : undefined;
     if (subjects === undefined) return undefined;
     const row = this.#rowOf(step);
-    if (step.isInterim === true && row !== undefined) {
-      this.#interims.getOrInsertComputed(id, () => []).push(row);
-      for (const subject of subjects.items) subject.rules = undefined;
-    }
+    const find: FindRow = (one) => (one === id ? row : this.#now.row(one));
+    let families: ReadonlyMap<string, readonly SingleRule[]> | undefined;
+    const passed = new Set<string>();
 
-    const next: FindRow = (one) => (one === id ? row : this.#now.row(one));
     return subjects.find((subject) => {
       // After its last step, a subject has what the files say.
-      const isFinal = subject.pending === 1 && step.isInterim !== true;
-      return isFinal && !subject.staysAdmin ? undefined : this.#obstacleFor(subject, id, next);
+      if (subject.pending === 1 && step.isInterim !== true && !subject.staysAdmin) return undefined;
+      families ??= this.#rules.difference([this.#now.row(id), row], find);
+      for (const [family, changed] of families) {
+        const key = `${subject.staysAdmin} ${this.#rules.keyOf(subject, family)}`;
+        const obstacle = passed.has(key) ? undefined : this.#obstacleFor(subject, { changed, find });
+        if (obstacle !== undefined) return obstacle;
+        passed.add(key);
+      }
+      return undefined;
     });
   }
 
@@ -114,11 +116,8 @@ export class AclRehearsal implements Rehearsal {
     if (!this.#isModelled(step)) return [];
     this.#now.put(idOf(step), this.#rowOf(step));
     const subjects = this.#subjects.get(idOf(step))?.items ?? [];
-    for (const subject of step.isInterim === true ? [] : subjects) {
-      subject.pending -= 1;
-      if (subject.pending === 0) subject.rules = undefined;
-    }
-    return subjects;
+    for (const subject of step.isInterim === true ? [] : subjects) subject.pending -= 1;
+    return [idOf(step)];
   }
 
   interims({ kind, live, wanted }: PlanStep): Iterable<SyncObject> {
@@ -140,7 +139,7 @@ export class AclRehearsal implements Rehearsal {
   }
 
   #versionsOf(id: string): readonly AclRow[] {
-    const versions = new Set([this.#before.row(id), this.#after.row(id), ...(this.#interims.get(id) ?? [])]);
+    const versions = new Set([this.#before.row(id), this.#after.row(id), this.#now.row(id)]);
     return [...versions].filter((row) => row !== undefined);
   }
 
@@ -179,29 +178,25 @@ export class AclRehearsal implements Rehearsal {
     }
   }
 
-  #obstacleFor(subject: Subject, id: string, next: FindRow): Obstacle | undefined {
-    subject.rules ??= new HolderRules(subject, (one) => this.#versionsOf(one), this.#splitter);
-    const { rules } = subject;
+  #obstacleFor(subject: Subject, { changed, find }: RuleQuery): Obstacle | undefined {
     const { topology, defaultPolicies } = this.#facts;
-    const dependencies = [subject];
+    const dependencies = new Set<string>();
+    const halfway = this.#rules.around(subject, { changed, find, consulted: dependencies });
+    if (subject.staysAdmin && changed[0]?.family === "acl" && !isAdmin(halfway, topology.datacenter)) {
+      return { type: "lockout", cause: `it would remove acl:write from ${subject.label}`, dependencies };
+    }
 
-    for (const tested of rules.affectedBy(id, (one) => this.#now.row(one), next)) {
-      const presentIn = (find: FindRow): readonly SingleRule[] =>
-        tested.filter((rule) => rules.has(rule, find));
-      const halfway = presentIn(next);
-      if (subject.staysAdmin && tested[0]?.family === "acl" && !isAdmin(halfway, topology.datacenter)) {
-        return { type: "lockout", cause: `it would remove acl:write from ${subject.label}`, dependencies };
-      }
-
-      const ends = [this.#before, this.#after].map((model) => presentIn((one) => model.row(one)));
-      const isScoped = tested.some(({ datacenters }) => datacenters.length > 0);
-      for (const datacenter of isScoped ? topology.datacenters : [topology.datacenter]) {
-        const excess = defaultPolicies
-          .map((defaultPolicy) => findExcess({ tested, halfway, ends, datacenter, defaultPolicy }))
-          .find((one) => one !== undefined);
-        if (excess !== undefined) {
-          return { type: "access", cause: `it would give ${subject.label} ${excess}`, dependencies };
-        }
+    const ends = [this.#before, this.#after].map((model) =>
+      this.#rules.around(subject, { changed, find: (id) => model.row(id) }),
+    );
+    const tested = [halfway, ...ends].flat();
+    const isScoped = tested.some(({ datacenters }) => datacenters.length > 0);
+    for (const datacenter of isScoped ? topology.datacenters : [topology.datacenter]) {
+      const excess = defaultPolicies
+        .map((defaultPolicy) => findExcess({ tested, halfway, ends, datacenter, defaultPolicy }))
+        .find((one) => one !== undefined);
+      if (excess !== undefined) {
+        return { type: "access", cause: `it would give ${subject.label} ${excess}`, dependencies };
       }
     }
     return undefined;

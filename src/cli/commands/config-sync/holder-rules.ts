@@ -1,10 +1,10 @@
-/** Indexes the rules that a token or role has in any state of a run. */
+/** Finds the rules of a token or role that bear on a change, in any state of a run. */
 import { builtInPolicies } from "../../../acl/rules/built-in.ts";
-import { RuleFamily, singleRules, type SingleRule } from "../../../acl/rules/single-rules.ts";
-import { syntheticPoliciesOf, type GrantHolder } from "../../../acl/synthetic-policies.ts";
+import { RuleIndex, singleRules, type SingleRule } from "../../../acl/rules/single-rules.ts";
+import { syntheticPoliciesOf } from "../../../acl/synthetic-policies.ts";
 import { defaultsHolder } from "../../../acl/token-authorizer.ts";
 import type { AuthorizerLinks } from "../../../acl/authorizer.ts";
-import type { AclPolicy, AclToken } from "../../../client/config-sync/cluster.ts";
+import type { AclPolicy, AclRole, AclToken } from "../../../client/config-sync/cluster.ts";
 import { namespaceOf } from "../../../domain/namespaces.ts";
 import { isPolicy, storedRules, type AclRow } from "./access.ts";
 
@@ -17,25 +17,91 @@ export interface Holder {
   readonly defaults: AuthorizerLinks | undefined;
 }
 
-/** Parses each policy and identity once for all holders. */
-export class RuleSplitter {
-  readonly #known = [false, true].map(() => new Map<AclPolicy | string, readonly SingleRule[]>());
+export interface RuleQuery {
+  /** Rules of one family. */
+  readonly changed: readonly SingleRule[];
+  readonly find: FindRow;
+  /** Receives the folded IDs of the rows whose change could alter the result. */
+  readonly consulted?: Set<string>;
+}
 
-  ofPolicy(policy: AclPolicy, isDefault: boolean): readonly SingleRule[] {
-    return this.#cached(policy, isDefault, () => {
-      const { ID: id, Name: name } = policy;
+/** The grants of a token, or of one version of a role. */
+interface Grants {
+  readonly identities: RuleIndex<SingleRule>;
+  /** The names in any version of the short policies, so that a query need not visit each of these. */
+  readonly short: RuleIndex<Pick<SingleRule, "family" | "name"> & { readonly id: string }>;
+  /** The policies with more rules than the holder has links. Copying their names for each holder would be quadratic. */
+  readonly long: readonly string[];
+}
+
+const idsOf = (links: AclToken["Policies"] | undefined): readonly string[] =>
+  (links ?? []).map(({ ID }) => ID.toLowerCase());
+
+/** Indexes each version of a policy or role once, for all holders. */
+class GrantIndex {
+  readonly #isDefault: boolean;
+  readonly #versionsOf: (id: string) => readonly AclRow[];
+  readonly #policies = new Map<AclPolicy, RuleIndex<SingleRule>>();
+  readonly #grants = new Map<AclToken | AclRole, Grants>();
+  readonly #identities = new Map<string, readonly SingleRule[]>();
+
+  constructor(versionsOf: (id: string) => readonly AclRow[], isDefault: boolean) {
+    this.#versionsOf = versionsOf;
+    this.#isDefault = isDefault;
+  }
+
+  ofPolicy(row: AclRow | undefined): RuleIndex<SingleRule> | undefined {
+    if (row === undefined || !isPolicy(row)) return undefined;
+    return this.#policies.getOrInsertComputed(row, () => {
+      const { ID: id, Name: name } = row;
       const isGlobal = builtInPolicies.some((one) => one.id === id);
-      const rules = storedRules(policy.Rules) ?? { rules: [] };
-      return singleRules(
-        { id, name, rules, namespace: namespaceOf(policy), isGlobal, isDefault },
-        policy.Datacenters ?? [],
-      );
+      const rules = storedRules(row.Rules) ?? { rules: [] };
+      const policy = { id, name, rules, namespace: namespaceOf(row), isGlobal, isDefault: this.#isDefault };
+      return new RuleIndex(singleRules(policy, row.Datacenters ?? []));
     });
   }
 
-  ofIdentities(holder: GrantHolder, namespace: string, isDefault: boolean): readonly SingleRule[] {
+  grantsOf(holder: AclToken | AclRole): Grants {
+    return this.#grants.getOrInsertComputed(holder, () => {
+      const ids = idsOf(holder.Policies);
+      const versions = (id: string): readonly RuleIndex<SingleRule>[] =>
+        this.#versionsOf(id).flatMap((row) => this.ofPolicy(row) ?? []);
+      const { long = [], short = [] } = Object.groupBy(ids, (id) =>
+        versions(id).some(({ items }) => items.length > ids.length) ? "long" : "short",
+      );
+      const names = short.flatMap((id) => {
+        const rules = versions(id).flatMap(({ items }) => items);
+        return [
+          ...new Map(rules.map(({ family, name }) => [`${family} ${name}`, { family, name, id }])).values(),
+        ];
+      });
+      return { identities: new RuleIndex(this.#ofIdentities(holder)), short: new RuleIndex(names), long };
+    });
+  }
+
+  around(token: AclToken, { changed, find, consulted }: RuleQuery): readonly SingleRule[] {
+    const consult = (id: string): AclRow | undefined => {
+      consulted?.add(id);
+      return find(id);
+    };
+    const roles = idsOf(token.Roles).flatMap((id) => {
+      const row = consult(id);
+      return row === undefined || isPolicy(row) ? [] : row;
+    });
+    return [token, ...roles].flatMap((holder) => {
+      const { identities, short, long } = this.grantsOf(holder);
+      return [
+        ...identities.around(changed),
+        ...short.around(changed).flatMap((one) => this.ofPolicy(consult(one.id))?.at(one) ?? []),
+        ...long.flatMap((id) => this.ofPolicy(consult(id))?.around(changed) ?? []),
+      ];
+    });
+  }
+
+  #ofIdentities(holder: AclToken | AclRole): readonly SingleRule[] {
+    const [namespace, isDefault] = [namespaceOf(holder), this.#isDefault];
     return syntheticPoliciesOf(holder).flatMap(({ id, name, rules: text, isGlobal, datacenters }) =>
-      this.#cached(JSON.stringify([id, namespace, datacenters]), isDefault, () => {
+      this.#identities.getOrInsertComputed(JSON.stringify([id, namespace, datacenters]), () => {
         const rules = storedRules(text) ?? { rules: [] };
         return singleRules(
           { id, name, rules, namespace, isGlobal: isGlobal === true, isDefault },
@@ -44,75 +110,62 @@ export class RuleSplitter {
       }),
     );
   }
-
-  #cached(
-    key: AclPolicy | string,
-    isDefault: boolean,
-    split: () => readonly SingleRule[],
-  ): readonly SingleRule[] {
-    return this.#known[Number(isDefault)]?.getOrInsertComputed(key, split) ?? [];
-  }
 }
 
 export class HolderRules {
-  /** By a rule's identity: the versions of a role and a policy that together give it. */
-  readonly #sources = new Map<string, (readonly AclRow[])[]>();
-  /** By the folded ID of a role or policy. */
-  readonly #ofRow = new Map<string, Map<string, SingleRule>>();
-  readonly #families: ReadonlyMap<string, RuleFamily>;
+  readonly #own: GrantIndex;
+  readonly #inherited: GrantIndex;
+  readonly #defaults = new Map<AuthorizerLinks, AclToken>();
 
-  /** `versionsOf` returns every version that a row can have. */
-  constructor(
-    { token, defaults }: Holder,
-    versionsOf: (id: string) => readonly AclRow[],
-    splitter: RuleSplitter,
-  ) {
-    const all = new Map<string, SingleRule>();
-    const add = (rules: readonly SingleRule[], rows: readonly AclRow[]): void => {
-      for (const rule of rules) {
-        all.set(rule.identity, rule);
-        this.#sources.getOrInsertComputed(rule.identity, () => []).push(rows);
-        for (const { ID } of rows) {
-          this.#ofRow
-            .getOrInsertComputed(ID.toLowerCase(), () => new Map<string, SingleRule>())
-            .set(rule.identity, rule);
-        }
-      }
-    };
-    const visit = (
-      holder: AclToken | Exclude<AclRow, AclPolicy>,
-      via: readonly AclRow[],
-      isDefault: boolean,
-    ): void => {
-      add(splitter.ofIdentities(holder, namespaceOf(holder), isDefault), via);
-      const links = [holder.Policies ?? [], "Roles" in holder ? (holder.Roles ?? []) : []].flat();
-      for (const row of links.flatMap(({ ID }) => versionsOf(ID.toLowerCase()))) {
-        if (isPolicy(row)) add(splitter.ofPolicy(row, isDefault), [...via, row]);
-        else visit(row, [row], isDefault);
-      }
-    };
-
-    visit(token, [], false);
-    if (defaults !== undefined) visit(defaultsHolder(defaults), [], true);
-    const grouped = Map.groupBy(all.values(), ({ family }) => family);
-    this.#families = new Map([...grouped].map(([family, rules]) => [family, new RuleFamily(rules)]));
+  /** `versionsOf` returns the first and the last version of a row. An interim one has no rule for another name. */
+  constructor(versionsOf: (id: string) => readonly AclRow[]) {
+    this.#own = new GrantIndex(versionsOf, false);
+    this.#inherited = new GrantIndex(versionsOf, true);
   }
 
-  has({ identity }: SingleRule, find: FindRow): boolean {
-    return (
-      this.#sources.get(identity)?.some((rows) => rows.every((row) => find(row.ID.toLowerCase()) === row)) ===
-      true
+  /** Returns the rules that only one of two versions of a row gives, by family. */
+  difference(
+    [one, other]: readonly [AclRow | undefined, AclRow | undefined],
+    find: FindRow,
+  ): ReadonlyMap<string, readonly SingleRule[]> {
+    const linksOf = (row: AclRow | undefined): ReadonlySet<string> =>
+      new Set(row === undefined || isPolicy(row) ? [] : idsOf(row.Policies));
+    const shared = linksOf(one).intersection(linksOf(other));
+    const rulesOf = (row: AclRow | undefined): ReadonlyMap<string, SingleRule> => {
+      const own =
+        row === undefined || isPolicy(row) ? this.#own.ofPolicy(row) : this.#own.grantsOf(row).identities;
+      const linked = Array.from(linksOf(row).difference(shared), (id) => this.#own.ofPolicy(find(id)));
+      return new Map(
+        [own, ...linked].flatMap((index) => index?.items ?? []).map((rule) => [rule.identity, rule]),
+      );
+    };
+
+    const [before, after] = [rulesOf(one), rulesOf(other)];
+    const changed = [...before.values(), ...after.values()].filter(
+      ({ identity }) => before.has(identity) !== after.has(identity),
     );
+    return Map.groupBy(changed, ({ family }) => family);
   }
 
-  /** For each family whose rules the change of one row alters, returns the rules around those. */
-  affectedBy(id: string, before: FindRow, after: FindRow): readonly (readonly SingleRule[])[] {
-    const changed = [...(this.#ofRow.get(id)?.values() ?? [])].filter(
-      (rule) => this.has(rule, before) !== this.has(rule, after),
-    );
-    return Array.from(
-      Map.groupBy(changed, ({ family }) => family),
-      ([family, rules]) => this.#families.get(family)?.around(rules) ?? [],
-    );
+  /** Returns the holder's rules that can decide about a name that a changed rule matches. */
+  around({ token, defaults }: Holder, query: RuleQuery): readonly SingleRule[] {
+    const own = this.#own.around(token, query);
+    if (defaults === undefined) return own;
+    return [
+      ...own,
+      ...this.#inherited.around(this.#defaults.getOrInsertComputed(defaults, defaultsHolder), query),
+    ];
+  }
+
+  /** Returns a text that is equal only for holders with the same rules of the family, in every state. */
+  keyOf({ token, defaults }: Holder, family: string): string {
+    const own = this.#own.grantsOf(token).identities.items.filter((rule) => rule.family === family);
+    return JSON.stringify([
+      family,
+      token.Policies,
+      token.Roles,
+      defaults,
+      own.map(({ identity }) => identity),
+    ]);
   }
 }
