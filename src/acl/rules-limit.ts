@@ -8,7 +8,9 @@ import * as codes from "../domain/errors/codes.ts";
 import { namespaceOf } from "../domain/namespaces.ts";
 import { PermissionDeniedError, RpcError } from "../wire/rpc/method.ts";
 import type { AclPolicy, AclRole, AclToken } from "../wire/structs/acl.ts";
-import type { GrantHolder } from "./synthetic-policies.ts";
+import { fitsNamespace } from "./rules/namespace-rules.ts";
+import { parseStoredRules } from "./rules/parse.ts";
+import { syntheticPoliciesOf, type GrantHolder } from "./synthetic-policies.ts";
 
 const rulesBytesMax = 128 * 1024;
 /** Rules of this size compile in a few milliseconds. */
@@ -34,6 +36,21 @@ export function checkPolicySize(namespace: string, policy: AclPolicy): void {
 /** Throws `RpcError` for a token or role above the limit. */
 export function checkHolderSize(namespace: string, holder: Holder, rows: LinkedRows): void {
   if (namespace !== "" && isOversized(holder, rows)) throw refusal();
+}
+
+/** Refuses a token or role outside the default namespace that is too large, or whose grants reach beyond it. */
+export function checkGrantsFit(namespace: string, holder: Holder, rows: LinkedRows): void {
+  if (namespace === "") return;
+  checkHolderSize(namespace, holder, rows);
+
+  // Service identities always fit, and parsing hundreds of them is slow.
+  const clusterWide = syntheticPoliciesOf({ ...holder, ServiceIdentities: null }).find(
+    ({ rules }) => !parseStoredRules(rules).rules.every(fitsNamespace),
+  );
+  if (clusterWide === undefined) return;
+  throw new RpcError(
+    `The ${clusterWide.description} has permissions on the whole cluster, so it is allowed only in the default namespace`,
+  );
 }
 
 /** Throws `PermissionDeniedError` for a token above the limit. Dropping some of its rules could drop a denial. */

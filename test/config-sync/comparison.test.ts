@@ -1,6 +1,7 @@
 /** Differences that look small, and either matter or do not. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { until } from "../../src/runtime/testing/until.ts";
+import { startTestProxy } from "../support/test-proxy.ts";
 import { defaults, intentions, readRule, World, type Files, type Token } from "./world.ts";
 
 const world = new World();
@@ -88,6 +89,70 @@ test("an entry above the default size passes only at an agent that takes it", as
     "a plan",
     async () => (await world.sync(files, "big", `-dry-run -http-addr=${url}`)).exit === 0,
   );
+});
+
+test("an interim write above the agent's limit fails in the plan", async () => {
+  const padding = (name: string): readonly object[] =>
+    Array.from({ length: 600 }, (_, at) => ({
+      Name: name + at,
+      Action: "allow",
+      Description: "x".repeat(500),
+    }));
+  const files = (denied: string, everywhere: string): Files => ({
+    "config/a.json": intentions("wide", { Name: denied, Action: "deny" }, ...padding(denied)),
+    "config/b.json": intentions("*", { Name: everywhere, Action: "deny" }, { Name: "*", Action: "allow" }),
+  });
+  await world.apply(files("a", "b"), "wide");
+  expect(await world.sync(files("b", "a"), "wide", "-dry-run")).toEqual({
+    exit: 1,
+    text: expect.stringMatching(/config\/a.json:1: the interim write has .* http_config.max_body_bytes/u),
+  });
+  await world.apply({}, "wide", "-prune -allow-empty");
+});
+
+test("a role that does not fit its namespace fails in the plan", async () => {
+  await world.call("PUT namespace", { Name: "narrow" });
+  const long = `# ${"x".repeat(70_000)}\n${readRule}`;
+  const plan = async (role: object): Promise<string> => {
+    const files = { "roles/r.json": role, "policies/a.hcl": long, "policies/b.hcl": long };
+    return (await world.sync(files, "narrow", "-dry-run -namespace=narrow")).text;
+  };
+  for (const role of [
+    { NodeIdentities: [{ NodeName: "n", Datacenter: "dc1" }] },
+    { TemplatedPolicies: [{ TemplateName: "builtin/node", TemplateVariables: { Name: "n" } }] },
+  ]) {
+    expect(await plan(role)).toMatch(/roles\/r.json:\d+: .* only in the default namespace/u);
+  }
+  expect(await plan({ Policies: [{ Name: "a" }, { Name: "b" }] })).toMatch(/roles\/r.json:\d+: .*131072/u);
+  expect(
+    await plan({ Policies: [{ Name: "a" }], ServiceIdentities: [{ ServiceName: "web" }] }),
+  ).not.toContain("Error");
+});
+
+test("refusals that Consul lacks only warn there, and never block for an unchanged entry", async () => {
+  const LoadBalancer = { Policy: "least_request", LeastRequestConfig: { ChoiceCount: 1 } };
+  const entry = { Kind: "service-resolver", Name: "lb", LoadBalancer };
+  await using proxy = startTestProxy(world.url);
+  const answers = new Map<string, unknown>([["/v1/agent/members", []]]);
+  proxy.answer = ({ pathname }) => {
+    if (!answers.has(pathname)) return undefined;
+    return Response.json(answers.get(pathname), { status: answers.get(pathname) === null ? 404 : 200 });
+  };
+  const plan = (flag: string): ReturnType<World["sync"]> =>
+    world.sync({ "config/lb.json": entry }, "lb", `${flag} -http-addr=${proxy.url}`);
+  expect(await plan("-dry-run")).toEqual({ exit: 1, text: expect.stringContaining("ChoiceCount") });
+
+  answers.set("/v1/config/service-resolver", [entry]);
+  expect(await plan("-check")).toEqual({
+    exit: 0,
+    text: expect.stringMatching(/^keep .* lb .*ChoiceCount/u),
+  });
+
+  answers.set("/v1/config/service-resolver", []).set("/v1/namespaces", null);
+  expect(await plan("-dry-run")).toEqual({
+    exit: 0,
+    text: expect.stringMatching(/^Warning: config\/lb.json: .*ChoiceCount/u),
+  });
 });
 
 test("a plan is checked against all kinds and namespaces, or warns that it is not", async () => {

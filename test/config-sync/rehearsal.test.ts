@@ -2,9 +2,11 @@
 import { expect, test } from "bun:test";
 import { ruleAuthorizer } from "../../src/acl/rules/authorizer.ts";
 import { policiesOf } from "../../src/acl/token-authorizer.ts";
+import { AclRehearsal } from "../../src/cli/commands/config-sync/acl-rehearsal.ts";
 import { rehearse } from "../../src/cli/commands/config-sync/rehearse.ts";
 import { entryOfFile, keyOf, type SyncObject } from "../../src/client/config-sync/objects.ts";
 import { isChange } from "../../src/client/config-sync/plan.ts";
+import { must } from "../../src/lib/assert.ts";
 import { completeWork } from "../../src/lib/async/sliced-work.ts";
 import { seededRng, type Rng } from "../../src/lib/rng.ts";
 import { byPrecedence, intentionMatches } from "../../src/mesh/intentions/decide.ts";
@@ -118,6 +120,97 @@ function requestsIn(objects: readonly SyncObject[], defaultPolicy: "allow" | "de
     }),
   );
 }
+
+const provider = (Name: string, Issuer: string, keys = Issuer): SyncObject =>
+  entryOfFile(
+    { Kind: "jwt-provider", Name, Issuer, JSONWebKeySet: { Remote: { URI: `https://${keys}.test/` } } },
+    "",
+  );
+const requiring = (Name: string, issuer: string, source = "web"): SyncObject =>
+  entryOfFile(
+    {
+      Kind: "service-intentions",
+      Name,
+      JWT: { Providers: [{ Name: issuer }] },
+      Sources: [{ Name: source, Action: "allow" }],
+    },
+    "",
+  );
+const denying = entryOfFile(
+  { Kind: "service-intentions", Name: "db", Sources: [{ Name: "web", Action: "deny" }] },
+  "",
+);
+const [staff, customers, rotated] = [
+  provider("sso", "staff"),
+  provider("sso", "customers"),
+  provider("sso", "staff", "new"),
+];
+const other = provider("other", "staff");
+
+test.each([
+  [
+    "follows the intentions that drop it",
+    [staff, requiring("db", "sso")],
+    [customers, other, requiring("db", "other")],
+    "other db sso",
+  ],
+  [
+    "of its keys does so too",
+    [staff, requiring("db", "sso")],
+    [rotated, other, requiring("db", "other")],
+    "other db sso",
+  ],
+  [
+    "follows their deletion, and precedes new ones",
+    [staff, requiring("db", "sso")],
+    [customers, requiring("api", "sso")],
+    "db sso api",
+  ],
+  [
+    "follows a new denial in front of the wildcard",
+    [staff, requiring("*", "sso")],
+    [customers, requiring("*", "sso"), denying],
+    "db sso",
+  ],
+  [
+    "of its keys goes with any change of its users",
+    [staff, requiring("db", "sso")],
+    [rotated, requiring("db", "sso", "api")],
+    "sso db",
+  ],
+  [
+    "of its issuer does not go with a swap of sources",
+    [staff, requiring("db", "sso")],
+    [customers, requiring("db", "sso", "api")],
+    "",
+  ],
+])("the update of a JWT provider %s", (_, ...[before, after, expected]) => {
+  const state = stateOf(before);
+  const changes = stepsOf(state, after).filter(isChange);
+  const { order, blocked } = rehearse(changes, [], factsOf(state, [], "deny"));
+  expect(order.map(({ name }) => name).join(" ")).toBe(expected);
+  expect(blocked.size).toBe(changes.length - order.length);
+});
+
+test("a policy that waits for another one is not tried again after each write of the role's other policies", () => {
+  const commit = (flip: number): readonly SyncObject[] => {
+    const denials = Array.from({ length: 40 }, (_, at) =>
+      policy(`p${at}`, `key "k${at ^ flip}" { policy = "deny" }`),
+    );
+    return [
+      ...denials,
+      role(
+        "r",
+        denials.map(({ name }) => name),
+      ),
+    ];
+  };
+  const state = stateOf(commit(0));
+  const changes = stepsOf(state, commit(1)).filter(isChange);
+  const rehearsal = new AclRehearsal(changes, must(factsOf(state, [], "allow").acl, "it has ACLs"));
+  const obstacle = rehearsal.obstacle(must(changes[0], "all denials move"));
+  expect(new Set(obstacle?.dependencies)).toEqual(new Set(["r", "p0", "p1"]));
+});
 
 test.each([
   ["policies and roles", randomAcls, permissionsIn],

@@ -79,15 +79,20 @@ async function findUnlistedKinds(
   return kinds;
 }
 
+/** Only Consul's community edition lacks this route. Asking needs no permission. */
+async function lacksNamespaces(client: HttpClient): Promise<boolean> {
+  const probe = await client.request({ ...apiRoute("GET /v1/namespaces"), accept: [200, 403, 404] });
+  await readText(probe.body);
+  return probe.status === 404;
+}
+
 /** Reads the entries of all namespaces. `written` are those that a plan writes. */
 export async function readRelatedEntries(
   client: HttpClient,
   written: readonly ConfigEntry[],
 ): Promise<RelatedEntries> {
-  // Consul's community edition lacks this route, and refuses the parameter `ns`.
-  const probe = await client.request({ ...apiRoute("GET /v1/namespaces"), accept: [200, 403, 404] });
-  await readText(probe.body);
-  const query = probe.status === 404 ? {} : { ns: anyNamespace };
+  // Consul's community edition refuses the parameter `ns`.
+  const query = (await lacksNamespaces(client)) ? {} : { ns: anyNamespace };
 
   const lists: (readonly ConfigEntry[])[] = [];
   const hiddenKinds: string[] = [];
@@ -117,11 +122,11 @@ export async function readRelatedEntries(
   };
 }
 
-/** Reports whether all servers run Consul. Returns false if ACLs hide them. */
+/** Reports whether all servers run Consul. If ACLs hide them, the agent stands for them. */
 export async function hasOnlyConsulServers(client: HttpClient, datacenter: string): Promise<boolean> {
   const members = memberFactsOf(await agentMembers(client));
   const servers = members.filter((one) => one.isServer && one.datacenter === datacenter);
-  return servers.length > 0 && !servers.some(({ isProconsul }) => isProconsul);
+  return servers.length > 0 ? !servers.some(({ isProconsul }) => isProconsul) : lacksNamespaces(client);
 }
 
 /** Returns the agent's default ACL policy, or both if a proxy hides it. */

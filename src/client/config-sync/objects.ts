@@ -73,6 +73,8 @@ export interface SyncObject {
   readonly entry?: ConfigEntry | undefined;
   /** Validates it as a server does, apart from its relations to others. Some limits refuse only growth. */
   problem?(stored?: SyncObject): string | undefined;
+  /** Applies the size limits of a query, which Consul lacks. */
+  excess?(stored?: SyncObject): string | undefined;
 }
 
 /** Servers ignore the case of names. That of a binding rule is its content. */
@@ -216,8 +218,7 @@ export function isAnonymousQuery(query: PreparedQuery): boolean {
 }
 
 function queryProblem(query: PreparedQuery, stored: PreparedQuery | undefined): string | undefined {
-  const problem =
-    firstViolation(queryRules, withoutAdmittedPattern(query, stored)) ?? querySizeProblem(query, stored);
+  const problem = firstViolation(queryRules, withoutAdmittedPattern(query, stored));
   if (problem !== undefined || !isTemplate(query)) return problem;
   const template = QueryTemplate.compile(query);
   return template instanceof TemplateProblem ? template.text : undefined;
@@ -246,6 +247,7 @@ export function queryObject(query: PreparedQuery): SyncObject {
     owner: "",
     externalSource: "",
     exemption: queryExemption(query),
+    excess: (stored) => querySizeProblem(query, stored && parseQuery(stored.body)),
     problem: (stored) => queryProblem(query, stored && parseQuery(stored.body)),
   };
 }

@@ -4,7 +4,7 @@
  * Source of the rules: Consul's auth/token_writer.go.
  */
 import { tokenHash } from "../../acl/hashes.ts";
-import { checkHolderSize } from "../../acl/rules-limit.ts";
+import { checkGrantsFit, checkHolderSize } from "../../acl/rules-limit.ts";
 import { aclWrites, proposeAcl } from "../../fsm/acl/acl-writes.ts";
 import { isSameValue } from "../../lib/collections/same-value.ts";
 import { aclPolicies, aclRoles, aclTokens, findToken, findTokenBySecret } from "../../state/acl/tables.ts";
@@ -15,7 +15,7 @@ import type { ScopedContext, ServerContext } from "../context.ts";
 import { checkRowSize } from "../namespaces/row-limits.ts";
 import { unlessRefused } from "../refused.ts";
 import { freshId, hasLocalTokens, isPrimary } from "./common.ts";
-import { checkGrantsFit, storedNodeIdentities, storedServiceIdentities } from "./identities.ts";
+import { storedNodeIdentities, storedServiceIdentities } from "./identities.ts";
 import { linkedRows, resolveLinks, withTokenLinkNames } from "./links.ts";
 import { normalizeTemplatedPolicies } from "./templated-policies.ts";
 import { draftToken, type TokenWrite } from "./token-rules/token-rules.ts";
@@ -127,7 +127,7 @@ function withResolvedGrants(scope: Scope, draft: AclToken, previous: AclToken | 
     TemplatedPolicies: normalizeTemplatedPolicies(draft, previous),
   };
 
-  checkGrantsFit(scope, token);
+  checkGrantsFit(scope.namespace, token, linkedRows(scope));
   checkRowSize(scope, "a token or role", { before: previous, after: token });
   return token;
 }

@@ -5,6 +5,7 @@ import { intentionsKind, unitedIntentions, type SyncObject } from "../../../clie
 import type { PlanStep } from "../../../client/config-sync/plan.ts";
 import type { EntryChange } from "../../../mesh/chain/relations.ts";
 import { EntryRehearsal } from "../../../mesh/config/rehearsal.ts";
+import { ProviderTransition } from "../../../mesh/intentions/provider-transition.ts";
 import { IntentionTransition } from "../../../mesh/intentions/transition.ts";
 import type { Obstacle, Rehearsal } from "./order.ts";
 
@@ -25,16 +26,16 @@ export class MeshRehearsal implements Rehearsal {
   readonly #namespace: string;
   readonly #entries: EntryRehearsal;
   readonly #intentions: IntentionTransition;
+  readonly #providers: ProviderTransition;
 
   constructor(changes: readonly PlanStep[], { entries, state, namespace, isConsul }: MeshFacts) {
     // The plan's own reading counts, since the writes check against that one.
     const stored = [...entries, ...state.objects.values().flatMap(({ entry }) => (entry ? [entry] : []))];
     this.#namespace = namespace;
     this.#entries = new EntryRehearsal(stored, { isConsul });
-    this.#intentions = new IntentionTransition(
-      stored,
-      changes.flatMap((step) => changeOf(step) ?? []),
-    );
+    const written = changes.flatMap((step) => changeOf(step) ?? []);
+    this.#intentions = new IntentionTransition(stored, written);
+    this.#providers = new ProviderTransition(stored, written);
   }
 
   obstacle(step: PlanStep): Obstacle | undefined {
@@ -45,6 +46,12 @@ export class MeshRehearsal implements Rehearsal {
       return { type: "refusal", cause: refusal.problem, dependencies: refusal.dependencies };
     }
 
+    const conflict = this.#providers.conflict(change);
+    if (conflict !== undefined) {
+      const cause = `it would let tokens of the JWT provider ${conflict.provider} reach ${conflict.destination} as neither the cluster nor the files do`;
+      return { type: "provider", cause, dependencies: [conflict.dependency] };
+    }
+
     const opening = this.#intentions.opening(change);
     if (opening === undefined) return undefined;
     const cause = `it would let ${opening.source} reach ${opening.destination}`;
@@ -53,7 +60,8 @@ export class MeshRehearsal implements Rehearsal {
 
   apply(step: PlanStep): Iterable<unknown> {
     const change = changeOf(step);
-    return change === undefined ? [] : [this.#entries.apply(change), this.#intentions.apply(change)];
+    if (change === undefined) return [];
+    return [this.#entries, this.#intentions, this.#providers].map((one) => one.apply(change));
   }
 
   *interims({ kind, name, live, wanted }: PlanStep): Iterable<SyncObject> {

@@ -3,8 +3,11 @@ import { intentionsKind, isAclKind, type SyncObject } from "../../../client/conf
 import { compare, type PlanStep } from "../../../client/config-sync/plan.ts";
 
 export interface Obstacle {
-  /** `refusal`: servers would refuse it. `access`: it grants too much. `lockout`: the caller loses `acl:write`. */
-  readonly type: "refusal" | "access" | "lockout";
+  /**
+   * `refusal`: servers would refuse it. `access`: it grants too much. `lockout`: the caller loses `acl:write`.
+   * `provider`: it pairs intentions with the wrong version of a JWT provider.
+   */
+  readonly type: "refusal" | "access" | "lockout" | "provider";
   readonly cause: string;
   /** The step is tried again once `Rehearsal.apply` returns one of these. */
   readonly dependencies: Iterable<unknown>;

@@ -4,7 +4,10 @@ import { checkBindingRule } from "../../../acl/login/bind.ts";
 import { bindingSchemaOf } from "../../../acl/login/binding-schema.ts";
 import type { BindingSchema } from "../../../acl/login/identity.ts";
 import { checkSelectorSize } from "../../../acl/login/selector-size.ts";
+import { checkGrantsFit } from "../../../acl/rules-limit.ts";
+import { hasOnlyConsulServers } from "../../../client/config-sync/background.ts";
 import {
+  emptyPolicy,
   readAuthMethod,
   readCluster,
   type AclPolicy,
@@ -12,8 +15,10 @@ import {
   type Topology,
 } from "../../../client/config-sync/cluster.ts";
 import {
+  isAclKind,
   keyOf,
   methodOf,
+  parseRole,
   parseRule,
   policyKind,
   policyNamesOf,
@@ -50,6 +55,8 @@ export interface SyncRun {
 export interface Plan {
   readonly state: ClusterState;
   readonly steps: readonly PlanStep[];
+  /** Set if all servers run Consul, and the plan changes an entry or a query. */
+  readonly isConsul: boolean;
 }
 
 /** Rejects with a `ProconsulError`. */
@@ -80,7 +87,25 @@ export async function readPlan(run: SyncRun, progress: Progress): Promise<Plan> 
     ({ action, kind }) =>
       action !== "extra" || ![queryKind, ruleKind].includes(kind) || source.knownNames.has(folderOf(kind)),
   );
-  return { state, steps: await protectReferenced(steps, { ...run, state, unselected: source.unselected }) };
+  const safe = await protectReferenced(steps, { ...run, state, unselected: source.unselected });
+  const mayDiffer = safe.some((step) => isChange(step) && !isAclKind(step.kind));
+  const isConsul = mayDiffer && (await hasOnlyConsulServers(run.client, run.topology.datacenter));
+  return { state, isConsul, steps: safe.map((step) => withoutRefusedAdoption(step, isConsul)) };
+}
+
+/** Leaves an entry unmarked if it equals its file, and servers would refuse to write it again. */
+function withoutRefusedAdoption(step: PlanStep, isConsul: boolean): PlanStep {
+  const { action, paths, wanted, live } = step;
+  if (action !== "adopt" || paths.length > 0 || wanted?.entry === undefined || live?.owner !== "") {
+    return step;
+  }
+  const problem = isConsul ? wanted.problem?.(live) : ownProblem(wanted, live);
+  if (problem === undefined) return step;
+  return {
+    ...step,
+    action: "keep",
+    reason: `unchanged, but servers refuse to mark it: ${problem.replaceAll(/\s+/gu, " ")}`,
+  };
 }
 
 /** Throws `BadFileError` unless the run may write the object that the cluster has. */
@@ -98,11 +123,11 @@ function checkOwner({ kind, name, live }: PlanStep, file: ObjectFile, { source, 
   );
 }
 
-/** Validates an object as a server does, apart from its relations to others. */
+/** Validates an object as a Proconsul server does, apart from its relations to others. */
 function ownProblem(object: SyncObject, stored: SyncObject | undefined): string | undefined {
   const { entry } = object;
   return (
-    (entry && excessProblem(entry, stored?.entry)) ??
+    (entry ? excessProblem(entry, stored?.entry) : object.excess?.(stored)) ??
     object.problem?.(stored) ??
     (entry && unusableProblem(entry))
   );
@@ -140,12 +165,37 @@ function ruleProblem(
     : undefined;
 }
 
+/** Checks a role with the policies as the run leaves them. May also throw the servers' error. */
+function grantsProblem(
+  role: SyncObject,
+  state: ClusterState,
+  { source, namespace }: SyncRun,
+): string | undefined {
+  const find = (name: string): SyncObject | undefined => {
+    const key = keyOf({ kind: policyKind, name });
+    return source.files.get(key)?.object ?? state.objects.get(key);
+  };
+  const names = policyNamesOf(role);
+  const missing = names.find((name) => find(name) === undefined);
+  if (missing !== undefined) return `the policy "${missing}" is neither in the cluster nor in a synced file`;
+
+  const holder = { ...parseRole(role.body, namespace), Policies: names.map((Name) => ({ ID: Name, Name })) };
+  const policy = (name: string): AclPolicy => {
+    const body = find(name)?.body;
+    return { ...emptyPolicy, Rules: textAt(body, "Rules"), Description: textAt(body, "Description") };
+  };
+  checkGrantsFit(namespace, holder, { policy, role: () => undefined });
+  return undefined;
+}
+
 /** Checks the files against the cluster. Rejects with `CommandFailure`, or another `ProconsulError`. */
-export async function validatePlan({ state, steps }: Plan, run: SyncRun): Promise<void> {
+export async function validatePlan(
+  { state, steps, isConsul }: Plan,
+  run: SyncRun,
+  warn: (line: string) => void,
+): Promise<void> {
   const { source, namespace } = run;
   const schemas = await readSchemas(steps, run.client);
-  const isKnown = (name: string): boolean =>
-    [state.objects, source.files].some((objects) => objects.has(keyOf({ kind: policyKind, name })));
   checkEach(steps, (step) => {
     const file = step.wanted && source.files.get(keyOf(step));
     if (file === undefined) return;
@@ -154,17 +204,15 @@ export async function validatePlan({ state, steps }: Plan, run: SyncRun): Promis
     // Stored rules stay valid, even if a server would refuse them as new ones.
     const keepsRules = step.kind === policyKind && step.live !== undefined && !step.paths.includes("Rules");
     if (!isChange(step) || keepsRules) return;
-    file.verify((object) => ownProblem(object, step.live));
+    file.verify((object) => (isConsul ? object.problem?.(step.live) : ownProblem(object, step.live)));
+    const tolerated = isConsul && !isAclKind(step.kind) ? ownProblem(file.object, step.live) : undefined;
+    if (tolerated !== undefined) {
+      warn(escapeInline(`Warning: ${file.path}: Proconsul servers would refuse it: ${tolerated}`));
+    }
     if (step.kind === ruleKind) {
       file.verify((rule) => ruleProblem(rule, step.live === undefined, { schemas, namespace }));
     }
-    if (step.kind !== roleKind) return;
-    file.verify((role) => {
-      const missing = policyNamesOf(role).find((name) => !isKnown(name));
-      return missing === undefined
-        ? undefined
-        : `the policy "${missing}" is neither in the cluster nor in a synced file`;
-    });
+    if (step.kind === roleKind) file.verify((role) => grantsProblem(role, state, run));
   });
 }
 
@@ -199,7 +247,7 @@ function diffOf({ kind, name, live, wanted, paths }: PlanStep): readonly string[
 
 /** Returns escaped lines. */
 export function renderPlan(
-  { state, steps }: Plan,
+  { state, steps }: Pick<Plan, "state" | "steps">,
   { diff, strict }: { readonly diff: boolean; readonly strict: boolean },
 ): readonly string[] {
   const shown = steps.filter(({ action }) => action !== "same" && (strict || action !== "extra"));

@@ -1,7 +1,6 @@
 /** Orders a plan so that the servers accept each step, and none grants what neither the cluster nor the files grant. */
 import {
   acceptsBody,
-  hasOnlyConsulServers,
   readDefaultPolicies,
   readRelatedEntries,
 } from "../../../client/config-sync/background.ts";
@@ -59,12 +58,9 @@ export function rehearse(changes: readonly PlanStep[], held: readonly PlanStep[]
 
 async function readMeshFacts(
   changes: readonly PlanStep[],
-  { state }: Plan,
-  run: SyncRun,
+  { state, isConsul }: Plan,
+  { client, namespace }: SyncRun,
 ): Promise<MeshFacts> {
-  const { client, namespace, topology } = run;
-  const mayDiffer = changes.some(({ kind }) => kind === "proxy-defaults");
-  const isConsul = mayDiffer && (await hasOnlyConsulServers(client, topology.datacenter));
   const written = changes.flatMap(({ wanted }) => wanted?.entry ?? []);
   return { ...(await readRelatedEntries(client, written)), state, namespace, isConsul };
 }
@@ -98,7 +94,11 @@ async function checkSizes(changes: readonly PlanStep[], { client, owner, source 
   for (const step of changes) {
     const bytes = new TextEncoder().encode(stringifyExact(writeOf(step, owner).body ?? {})).length;
     if (await acceptsBody(client, bytes)) continue;
-    const problem = `the request has ${bytes} bytes, which exceeds the agent's http_config.max_body_bytes`;
+    const excess = `has ${bytes} bytes, which exceeds the agent's http_config.max_body_bytes`;
+    const problem =
+      step.isInterim === true
+        ? `the interim write ${excess}. Split the change into smaller commits`
+        : `the request ${excess}`;
     errors.push(new BadFileError(source.files.get(keyOf(step))?.path ?? step.name, 1, problem));
   }
   checkEach(errors, (error) => {
@@ -111,6 +111,7 @@ const advice: Readonly<Record<Obstacle["type"], string>> = {
     "Servers refuse these in any order. Fix the files, or drop the reference between them in an earlier commit",
   access:
     "Neither the cluster nor the files grant that. First merge the files with these permissions taken out of their policies, and then put them back",
+  provider: "Change the JWT provider and these intentions in separate commits",
   lockout: "To remove acl:write from this token, use another token",
 };
 
@@ -147,7 +148,13 @@ export async function rehearsePlan(
   const rehearsed = rehearse(changes, held, { mesh, acl });
   const types = new Set(rehearsed.blocked.values().map(({ type }) => type));
   if (held.length > 0) types.delete("access");
-  if (types.size === 0) return rehearsed;
+  if (types.size === 0) {
+    await checkSizes(
+      rehearsed.order.filter(({ isInterim }) => isInterim),
+      run,
+    );
+    return rehearsed;
+  }
   // Other obstacles often follow from a refusal.
   const shown = types.has("refusal") ? [advice.refusal] : Array.from(types, (type) => advice[type]);
   throw new CommandFailure(

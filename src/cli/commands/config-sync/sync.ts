@@ -73,7 +73,7 @@ rules, and compares the rest.`,
       readFailure,
     );
     if (!given["allow-empty"]) refuseEmptyPrune(plan, run);
-    await orFail(validatePlan(plan, run), readFailure);
+    await orFail(validatePlan(plan, run, context.err), readFailure);
 
     for (const line of renderPlan(plan, given)) context.out(line);
     await orFail(checkDeletions(host.files, plan.steps, run), (reason) => `Error! ${reason}`);

@@ -1,10 +1,12 @@
 /** Seeded identities of tokens and roles, and the forms in which they are stored. */
+import { checkGrantsFit } from "../../../acl/rules-limit.ts";
 import type { Draw, Recorder } from "../../../lib/testing/recorded.ts";
 import { sortedFields } from "../../../lib/testing/sorted-fields.ts";
 import { StateStore } from "../../../state/store/store.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";
 import { AclRole, type AclNodeIdentity, type AclServiceIdentity } from "../../../wire/structs/acl.ts";
-import { checkGrantsFit, storedNodeIdentities, storedServiceIdentities } from "../identities.ts";
+import { storedNodeIdentities, storedServiceIdentities } from "../identities.ts";
+import { linkedRows } from "../links.ts";
 
 function randomList<T>(draw: Draw, make: () => T): readonly (T | null)[] | null {
   if (draw.chance(1, 8)) return null;
@@ -74,5 +76,7 @@ export function runIdentityCase(draw: Draw, record: Recorder): void {
   }));
   record("grants", namespace, serviceCount, grants);
   const role = AclRole.make({ ...grants, ServiceIdentities });
-  recordOutcome(record, "grants fit", () => checkGrantsFit(new StateStore().in(namespace), role));
+  recordOutcome(record, "grants fit", () =>
+    checkGrantsFit(namespace, role, linkedRows(new StateStore().in(namespace))),
+  );
 }
