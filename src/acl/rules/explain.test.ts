@@ -74,6 +74,22 @@ describe("an explanation names the deciding rule and the missing rules", () => {
     });
   });
 
+  test.each(["", 'service_prefix "" { policy = "deny" }'])(
+    "granting intentions beside %j denies nothing",
+    (text) => {
+      expect(explain(given(text), { permission: "intention:write", name: "web", ...one }).MissingRules).toBe(
+        'service "web" { policy = "read", intentions = "write" }',
+      );
+    },
+  );
+
+  test("granting a service keeps the permission to write its intentions", () => {
+    const input = given('service_prefix "" { policy = "read", intentions = "write" }');
+    expect(explain(input, { permission: "service:write", name: "web", ...one }).MissingRules).toBe(
+      'service "web" { policy = "write", intentions = "write" }',
+    );
+  });
+
   test("mesh falls back to the operator rule", () => {
     expect(explain(given('operator = "read"'), { permission: "mesh:write", name: "", ...one })).toMatchObject(
       {
@@ -143,6 +159,7 @@ test("applying an explanation grants the permission", async () => {
         const blockingRules = new Set((verdict.InTheWay ?? []).map((rule) => rule.Rule));
         const cleared = policies.map((rules) => rules.filter((rule) => !blockingRules.has(renderRule(rule))));
         expect(may([...cleared, parseRules(verdict.MissingRules).rules])).toBe(true);
+        expect(verdict.MissingRules).not.toContain('"deny"');
       },
     ),
     { numRuns: 250 },

@@ -13,7 +13,7 @@ import { isPlain } from "./blocks.ts";
 import type { MergedRule } from "./merge.ts";
 import { fitsNamespace, policiesIn } from "./namespace-rules.ts";
 import { renderBlock, renderRule, renderRules } from "./render.ts";
-import type { Level, PolicyRules, Rule } from "./rule-set.ts";
+import type { PolicyRules, Rule } from "./rule-set.ts";
 import { grants } from "./rule-table.ts";
 import { completeWork, type SlicedWork } from "../../lib/async/sliced-work.ts";
 
@@ -158,17 +158,32 @@ function grantingRules(
   return isPrefixGranted ? exceptions : [prefixRule, ...exceptions];
 }
 
-/** Builds a rule that grants the needed level for a name and changes nothing else. */
+/**
+ * Builds a rule that grants the needed level for a name, and takes nothing away. A service rule must have a `policy`,
+ * so one for intentions grants at least read: a deny would beat the other rules of every token that shares the policy.
+ */
 function grantingRule(
   { tables, isDefaultAllow }: RuleAuthorizer,
   { resource, level }: Need,
   { name, isPrefix }: Pick<MergedRule, "name" | "isPrefix">,
 ): Rule {
   const scope = isPrefix ? "prefix" : "exact";
+  const mayWrite = (kind: "service" | "intention"): boolean => {
+    const rule = isPrefix ? tables[kind].ruleBelow(name) : tables[kind].ruleFor(name);
+    return rule === undefined ? isDefaultAllow : rule.level === "write";
+  };
+
   if (resource === "intention") {
-    const service = isPrefix ? tables.service.ruleBelow(name) : tables.service.ruleFor(name);
-    const serviceLevel: Level = service?.level ?? (isDefaultAllow ? "write" : "deny");
-    return { resource: "service", scope, name, level: serviceLevel, intentions: level };
+    return {
+      resource: "service",
+      scope,
+      name,
+      level: mayWrite("service") ? "write" : "read",
+      intentions: level,
+    };
+  }
+  if (resource === "service" && mayWrite("intention")) {
+    return { resource, scope, name, level, intentions: "write" };
   }
   if (isPlain(resource)) return { resource, scope: "all", name: "", level };
   return { resource, scope, name: shown(`${resource}:read`, name), level };
