@@ -63,10 +63,10 @@ function quorumRemedy(facts: ClusterFacts): string {
   const missing = others.filter(({ Report }) => Report === null);
 
   if (missing.length > 0) {
-    return `Start or reconnect ${namesOf(missing)} first, and repeat this command. Only if too few can ever return, ${recoverySteps(facts)}`;
+    return `Start or reconnect ${namesOf(missing)} first, and run "proconsul operator diagnose" again. Only if too few can ever return, ${recoverySteps(facts)}`;
   }
   if (others.length < quorumOf(facts.voters.length)) {
     return `The others are too few for a quorum. If this lasts for a minute, ${recoverySteps(facts)}`;
   }
-  return "Resolve the other findings, and repeat this command.";
+  return 'Resolve the other findings, and run "proconsul operator diagnose" again.';
 }

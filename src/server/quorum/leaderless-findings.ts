@@ -4,10 +4,7 @@ import { skippedBootstrapRemedy } from "../leader/absence.ts";
 import { quorumOf } from "../leader/autopilot/autopilot-core.ts";
 import { namesOf, type ClusterFacts, type RespondingServer } from "./cluster-facts.ts";
 import { finding } from "./finding.ts";
-import { pairRemedy, recoverySteps } from "./recovery-steps.ts";
-
-/** The commands depend on how the cluster was set up, which a survey does not show. */
-const rebuildSteps = 'follow "All servers are lost" in docs/operate/recovery.md.';
+import { pairRemedy, rebuildSteps, recoverySteps } from "./recovery-steps.ts";
 
 export function leaderlessFindings(facts: ClusterFacts): readonly QuorumFinding[] {
   const { servers, responding, voters } = facts;
@@ -25,8 +22,8 @@ export function leaderlessFindings(facts: ClusterFacts): readonly QuorumFinding[
       finding("critical", "no-response", {
         fact: "No server responds to this agent.",
         remedy: servers.some(({ Gossip }) => Gossip === "alive")
-          ? "Gossip lists servers as alive. Resolve the other findings, or repeat this command on a server."
-          : "Start the servers. If they are running, repeat this command on one of them.",
+          ? 'Gossip lists servers as alive. Resolve the other findings, or run "proconsul operator diagnose" on a server.'
+          : 'Start the servers. If they are running, run "proconsul operator diagnose" on one of them.',
       }),
     ];
   }
@@ -106,14 +103,14 @@ function bootstrapFinding({ servers, responding }: ClusterFacts): QuorumFinding 
   return finding("critical", "bootstrap-pending", {
     fact: `All ${expect} expected servers have joined, but none has written a Raft configuration.`,
     remedy:
-      "Each server first queries the others on their RPC port. Check that they can, and repeat this command.",
+      'Each server first queries the others on their RPC port. Check that they can, and run "proconsul operator diagnose" again.',
   });
 }
 
 function lostQuorumRemedy(facts: ClusterFacts, missing: readonly SurveyedServer[]): string {
   const mayRun = missing.filter(({ Gossip }) => Gossip === "alive");
   if (mayRun.length > 0) {
-    return `Gossip still lists ${namesOf(mayRun)} as alive. Restore the connection, or repeat this command in a minute. Do not recover yet.`;
+    return `Gossip still lists ${namesOf(mayRun)} as alive. Restore the connection, or run "proconsul operator diagnose" in a minute. Do not recover yet.`;
   }
 
   const ofPair = pairRemedy(facts);
@@ -149,7 +146,7 @@ function firstElectionFinding(
   return finding("critical", "election", {
     fact,
     remedy:
-      "A new cluster elects its first leader once all servers reach each other, so repeat this command in a minute. " +
+      'A new cluster elects its first leader once all servers reach each other, so run "proconsul operator diagnose" in a minute. ' +
       `If this cluster has had data before, no server has it now: ${rebuildSteps}`,
   });
 }
@@ -166,7 +163,7 @@ function electionFinding(facts: ClusterFacts): QuorumFinding {
     return finding("critical", "leader-unreachable", {
       fact: `Some servers follow ${followed.Name}, which does not respond to this agent.`,
       remedy:
-        "If it has just failed, repeat this command in a few seconds. Otherwise check the path to its RPC port. Do not recover.",
+        'If it has just failed, run "proconsul operator diagnose" in a few seconds. Otherwise check the path to its RPC port. Do not recover.',
     });
   }
 

@@ -432,6 +432,14 @@ test("a voter with another configuration adds no failure tolerance", () => {
   expect(diagnose([up("a"), up("b", { Configuration: voters("abcdef") }), up("c")]).FailureTolerance).toBe(0);
 });
 
+test("the remedies for the only server name their command, and expect no other leader", () => {
+  const remedies = (servers: readonly SurveyedServer[]): string =>
+    (diagnose(servers).Findings ?? []).map(({ Remedy }) => Remedy).join("\n");
+  expect(remedies([down("a")])).toMatch(/"proconsul operator diagnose"[^]*"All servers are lost"/u);
+  expect(remedies([down("a")])).not.toContain("force-leave");
+  expect(remedies([up("a"), up("b"), down("c")])).toContain('"proconsul force-leave c"');
+});
+
 test("the remedy for a replaced server names its member", () => {
   const { Findings } = diagnose([up("a"), up("b"), up("c"), down("d", { Address: addressOf("c") })]);
   expect(Findings?.[0]?.Remedy).toContain('"proconsul force-leave d"');

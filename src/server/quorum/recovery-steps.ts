@@ -44,3 +44,6 @@ export function pairRemedy({ servers, responding: [survivor] }: ClusterFacts): s
     'To start empty instead, follow "Replace a single server" in docs/operate/upgrades.md.'
   );
 }
+
+/** The commands depend on how the cluster was set up, which a survey does not show. */
+export const rebuildSteps = 'follow "All servers are lost" in docs/operate/recovery.md.';

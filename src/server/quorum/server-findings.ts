@@ -14,6 +14,7 @@ import {
   type RespondingServer,
 } from "./cluster-facts.ts";
 import { finding } from "./finding.ts";
+import { rebuildSteps } from "./recovery-steps.ts";
 import { predatesRecovery } from "./recovery-marker.ts";
 import { twoClustersFinding } from "./other-clusters.ts";
 import { restoreFindings } from "../snapshot/restore-findings.ts";
@@ -202,9 +203,13 @@ function missingFinding(facts: ClusterFacts, server: SurveyedServer): QuorumFind
   });
 }
 
-function startRemedy({ leader }: ClusterFacts, server: SurveyedServer): string {
+function startRemedy({ leader, servers }: ClusterFacts, server: SurveyedServer): string {
   if (hasOtherData(server, leader)) {
     return "Its data differs from the leader's, and a start may overwrite it. Move its raft directory aside first, and keep that.";
+  }
+  // No other server could become the leader that removes it.
+  if (servers.every((one) => one === server || one.ReadReplica)) {
+    return `Start it. If its data is lost, ${rebuildSteps}`;
   }
   return server.Gossip === "failed"
     ? `Start it. If it is gone for good, run "proconsul force-leave ${shellWord(server.Name)}" once there is a leader.`
