@@ -16,8 +16,7 @@ import { renderNode, renderService } from "../../model/acl/identities.ts";
 import { text } from "./text.ts";
 import { useTarget } from "../../parts/hooks/use-target.ts";
 import { cliCommand } from "../../model/commands.ts";
-import { OwnerTag } from "../../parts/rows/owner-tag.tsx";
-import { splitMark } from "../../../client/config-sync/mark.ts";
+import { markedDescription } from "./marked-description.tsx";
 
 /** Searchable list. */
 function List<Row>({
@@ -80,16 +79,6 @@ function Grants({ row }: { readonly row: AclToken | AclRole }): JSX.Element {
           {name}
         </span>
       ))}
-    </>
-  );
-}
-
-function describe(row: { readonly Description: string }): JSX.Element {
-  const { Description, owner } = splitMark(row.Description);
-  return (
-    <>
-      {Description}
-      <OwnerTag owner={owner} />
     </>
   );
 }
@@ -191,7 +180,7 @@ export function PolicyList(): JSX.Element {
           name: "description",
           title: words.description,
           width: "minmax(160px, 4fr)",
-          cell: describe,
+          cell: markedDescription,
         },
       ]}
     />
@@ -225,7 +214,7 @@ export function RoleList(): JSX.Element {
           name: "description",
           title: words.description,
           width: "minmax(120px, 3fr)",
-          cell: describe,
+          cell: markedDescription,
         },
         {
           name: "grants",

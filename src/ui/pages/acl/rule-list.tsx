@@ -18,6 +18,9 @@ import { EditDialog } from "../../writes/edit-form.tsx";
 import { useEdit } from "../../writes/use-edit.ts";
 import { deletionOf } from "../../writes/resource.ts";
 import { bindingRule } from "../../writers/acl.ts";
+import { splitMark, withMark } from "../../../client/config-sync/mark.ts";
+import { OwnerWarning } from "../../parts/external-source.tsx";
+import { markedDescription } from "./marked-description.tsx";
 
 const blank: AclBindingRule = {
   ID: "",
@@ -76,6 +79,7 @@ function useColumns(disabledReason: string | undefined): readonly Column<AclBind
   const askToDelete = (rule: AclBindingRule): void =>
     dialogs.open(
       <DeleteDialog writer={deletionOf(bindingRule)} target={rule}>
+        <OwnerWarning owner={splitMark(rule.Description).owner} />
         <p>{words.deleteRuleWhy}</p>
       </DeleteDialog>,
     );
@@ -101,7 +105,7 @@ function useColumns(disabledReason: string | undefined): readonly Column<AclBind
       name: "description",
       title: description,
       width: "minmax(100px, 2fr)",
-      cell: ({ Description }) => Description,
+      cell: markedDescription,
     },
     {
       name: "acts",
@@ -141,16 +145,22 @@ function RuleDialog({ rule }: { readonly rule: AclBindingRule }): JSX.Element {
     isNew: rule.ID === "",
     // The type, name and variables are one field, so that a merge never mixes two bindings.
     toFields: ({ Description, Selector, BindType, BindName, BindVars }) => ({
-      Description,
+      Description: splitMark(Description).Description,
       Selector,
       binding: { BindType, BindName, BindVars },
     }),
-    apply: (stored, { binding, ...fields }) => ({ ...stored, ...fields, ...binding }),
+    apply: (stored, { binding, ...fields }) => ({
+      ...stored,
+      ...fields,
+      ...binding,
+      Description: withMark(fields.Description, splitMark(stored.Description).owner),
+    }),
   });
   const { binding } = edit.value;
 
   return (
     <EditDialog edit={edit} title={words.ruleTitle} isPossible={binding.BindName.trim() !== ""}>
+      <OwnerWarning owner={splitMark(rule.Description).owner} />
       <p>{words.ruleWhy}</p>
       <TextField
         label={words.selector}
