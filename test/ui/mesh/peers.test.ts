@@ -157,6 +157,18 @@ describeInBrowser("cluster peering pages", () => {
     expect(await entry("exported-services/default")).toBeUndefined();
   });
 
+  test("the sent services are listed if the exported-services config entry is denied", async () => {
+    const { answer } = gate;
+    gate.answer = (url, request) =>
+      url.pathname.startsWith("/v1/config/exported-services")
+        ? new Response("Permission denied: token lacks permission 'mesh:read'", { status: 403 })
+        : answer?.(url, request);
+    const page = await open("peers/east/exported-services");
+    await page.getByText("Pending exports are not listed").waitFor();
+    await page.getByRole("link", { name: "web", exact: true }).waitFor();
+    expect(await page.getByText("via *").count()).toBe(0);
+  });
+
   test("imported services are listed with local ones and have their own pages", async () => {
     const page = await open("services?q=db");
     await page.getByRole("link", { name: "db", exact: true }).waitFor();

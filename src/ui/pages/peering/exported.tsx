@@ -40,8 +40,8 @@ interface Row {
   readonly service: string;
   /** Name relative to the page's namespace. */
   readonly name: string;
-  /** True if the entry names the service; false if `*` covers it. */
-  readonly isNamed: boolean;
+  /** True if the entry names the service, false if `*` covers it, and undefined if the entry was not read. */
+  readonly isNamed: boolean | undefined;
   /** True if the service has been sent to the peer. */
   readonly isSent: boolean;
 }
@@ -52,13 +52,14 @@ export function ExportedServices({ peering }: { readonly peering: PeeringRow }):
   const entry = useLive(exportsEntry);
 
   const isThere = entry.freshness.value.problem?.kind !== "missing";
+  const isUnread = isThere && entry.value.value === undefined;
   const stored = (isThere ? entry.value.value : undefined) ?? {};
   const named = new Set(exportsTo(stored, peering.Name));
   const sent = new Set(peering.StreamStatus.ExportedServices.map(parseResourceName));
   const rows = [...new Set([...named, ...sent])].toSorted(compareNames).map((service): Row => ({
     service,
     name: unambiguousName(router.namespace, spelledNamespace(service), localName(service)),
-    isNamed: named.has(service),
+    isNamed: isUnread ? undefined : named.has(service),
     isSent: isWildcardName(service)
       ? [...sent].some((one) => patternsOf(one).includes(service))
       : sent.has(service),
@@ -89,22 +90,24 @@ export function ExportedServices({ peering }: { readonly peering: PeeringRow }):
     ),
   );
 
-  if (isThere && entry.value.value === undefined) return <Loaded live={entry}>{() => null}</Loaded>;
-
   return (
     <>
       {warning}
-      <AddExport peer={peering.Name} />
-      <DataTable
-        label={words.service}
-        rows={rows}
-        columns={columns}
-        idOf={({ name }) => name}
-        hrefOf={({ service, name }) =>
-          isWildcardName(service) ? router.href({ page: "services" }) : serviceHref(router, name)
-        }
-        empty={words.none}
-      />
+      {isUnread ? null : <AddExport peer={peering.Name} />}
+      {isUnread && rows.length === 0 ? null : (
+        <DataTable
+          label={words.service}
+          rows={rows}
+          columns={columns}
+          idOf={({ name }) => name}
+          hrefOf={({ service, name }) =>
+            isWildcardName(service) ? router.href({ page: "services" }) : serviceHref(router, name)
+          }
+          empty={words.none}
+        />
+      )}
+      {isUnread && entry.freshness.value.problem !== undefined ? <p>{words.onlySent}</p> : null}
+      {isUnread ? <Loaded live={entry}>{() => null}</Loaded> : null}
     </>
   );
 }
@@ -144,7 +147,7 @@ function useColumns(onStop: (service: string) => void): readonly Column<Row>[] {
             {words.stop}
           </button>
         ) : (
-          <span class="quiet">{words.byAll}</span>
+          <span class="quiet">{isNamed === false ? words.byAll : ""}</span>
         ),
     },
   ];
