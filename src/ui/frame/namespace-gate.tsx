@@ -15,6 +15,7 @@ const text = messages({
     hidden: (name: string) =>
       `The namespace ${name} was not found, or is hidden from this token. Seeing all namespaces requires operator:read.`,
     refused: "Nothing can be written to it.",
+    drafts: "Copy or discard your unsaved edits.",
     all: "All namespaces",
   },
   zh: {
@@ -23,6 +24,7 @@ const text = messages({
     hidden: (name: string) =>
       `未找到命名空间 ${name}，或它对此令牌隐藏。查看全部命名空间需要 operator:read 权限。`,
     refused: "无法向其写入任何内容。",
+    drafts: "请复制或放弃未保存的修改。",
     all: "全部命名空间",
   },
 });
@@ -30,10 +32,13 @@ const text = messages({
 /** Sections that are the same in every namespace. */
 const sharedSections = new Set<unknown>(["namespaces", "nodes", "peers", ...groups[3][1]]);
 
-/** Shows the page unless its namespace is known to be gone. A token can have permissions in one that it cannot list. */
+/**
+ * Shows the page unless its namespace is known to be gone and nothing is unsaved. A token can have permissions in a
+ * namespace that it cannot list.
+ */
 export function NamespaceGate({ children }: { readonly children: ComponentChildren }): JSX.Element {
   const words = useText(text);
-  const { router, access, config } = useUi();
+  const { router, access, config, drafts } = useUi();
   const { value, freshness } = useLive(namespaces({ withUsage: false }));
   const granted = useLive(
     permissionsTo(config.aclsEnabled ? [{ Resource: "operator", Access: "read" }] : []),
@@ -43,10 +48,12 @@ export function NamespaceGate({ children }: { readonly children: ComponentChildr
   const seesAll = granted.value.value?.[0] !== false && !freshness.value.isFiltered;
 
   const isGone = row?.DeletedAt !== undefined || (isUnlisted && seesAll);
-  if (isGone && !sharedSections.has(itemOf(router.address.value.route))) {
+  const isRefused = isGone && !sharedSections.has(itemOf(router.address.value.route));
+  const title = (row === undefined ? words.absent : words.deleting)(router.namespace);
+  if (isRefused && !drafts.hasAny.value) {
     return (
       <>
-        <PageTitle title={(row === undefined ? words.absent : words.deleting)(router.namespace)} />
+        <PageTitle title={title} />
         <p class="panel">
           {words.refused} <a href={router.href({ page: "namespaces" })}>{words.all}</a>
         </p>
@@ -59,6 +66,14 @@ export function NamespaceGate({ children }: { readonly children: ComponentChildr
   return (
     <>
       {isDoubtful ? <p class="page-alert">{words.hidden(router.namespace)}</p> : null}
+      {isRefused ? (
+        <div class="page-alert is-critical" role="alert">
+          <strong>{title}</strong>
+          <p>
+            {words.refused} {words.drafts}
+          </p>
+        </div>
+      ) : null}
       {children}
     </>
   );
