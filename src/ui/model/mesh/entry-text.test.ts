@@ -41,6 +41,13 @@ test.each([
   expect(withMarkOf({ Meta: { other: "x" } }, edited)).toEqual(edited);
 });
 
+test("a restored mark keeps its place, and an empty one may go", () => {
+  const owned = { Kind: "mesh", Meta: { a: "b", "managed-by": "platform" }, TLS: {} };
+  expect(renderEntry(withMarkOf(owned, { ...owned, Meta: { a: "b" } }))).toBe(renderEntry(owned));
+  expect(Object.keys(withMarkOf(owned, { Kind: "mesh", TLS: {} }))).toEqual(Object.keys(owned));
+  expect(withMarkOf({ Meta: { "managed-by": "" } }, {})).toEqual({});
+});
+
 test("finds unknown mesh gateway modes at any depth", () => {
   const Overrides = [{ mesh_gateway: [{ mode: "Remote" }] }, { MeshGateway: { Mode: "local" } }];
   const entry = { Mode: "direct", MeshGateway: { Mode: "locl" }, UpstreamConfig: { Overrides } };

@@ -37,8 +37,15 @@ export function withMarkOf(stored: JsonRecord, edited: JsonRecord): JsonRecord {
   const name = Object.keys(edited).find((given) => given.toLowerCase() === "meta") ?? "Meta";
   // HCL may spell an object as a list of one.
   const [meta = {}, ...rest] = [edited[name] ?? []].flat();
-  if (mark === undefined || typeof meta !== "object" || rest.length > 0) return edited;
-  return { ...edited, [name]: { [markKey]: mark, ...meta } };
+  if (!mark || typeof meta !== "object" || rest.length > 0 || markKey in (meta ?? {})) return edited;
+  const marked = inOrderOf(memberOf(stored, "meta"), { [markKey]: mark, ...meta });
+  return inOrderOf(stored, { ...edited, [name]: marked });
+}
+
+/** Orders the members like those of `model`, so that a diff shows no moves. */
+function inOrderOf(model: unknown, record: JsonRecord): JsonRecord {
+  const shared = Object.keys(model ?? {}).filter((name) => Object.hasOwn(record, name));
+  return { ...Object.fromEntries(shared.map((name) => [name, undefined])), ...record };
 }
 
 const gatewayModes = new Set(["", "none", "local", "remote"]);

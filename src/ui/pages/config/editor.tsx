@@ -24,6 +24,7 @@ import { EditForm } from "../../writes/edit-form.tsx";
 import { useEdit, type Edit } from "../../writes/use-edit.ts";
 import { ManagedWarning } from "../../parts/external-source.tsx";
 import { useOpenSaved } from "../../writes/use-open-saved.ts";
+import { ownerOf } from "../../model/external-source.ts";
 import { truncatedFields } from "../../model/mesh/entry-fractions.ts";
 
 const text = messages({
@@ -36,6 +37,7 @@ const text = messages({
     mode: (name: string) => `“${name}” is not a mesh gateway mode. Use none, local or remote.`,
     fraction: (field: string) =>
       `Saving drops the fraction of ${field}. Use a whole number, or for a duration a unit, as in "1.5s".`,
+    release: 'Removing the mark has no effect. To release the entry, set "managed-by" to "" in Meta.',
     cancel: "Cancel",
     changes: "Your changes",
     renamed: "Kind, Name and Namespace cannot change. Create a new entry instead.",
@@ -48,6 +50,7 @@ const text = messages({
       `“${name}”不是已知的协议，代理会将其视为 tcp。请使用 tcp、http、http2 或 grpc。`,
     mode: (name: string) => `“${name}” 不是网格网关模式。请使用 none、local 或 remote。`,
     fraction: (field: string) => `保存时会舍去 ${field} 的小数部分。请使用整数；时长请带单位，如 "1.5s"。`,
+    release: '删除该标记不起作用。要解除管理，请在 Meta 中将 "managed-by" 设为 ""。',
     cancel: "取消",
     changes: "您的修改",
     renamed: "Kind、Name 和 Namespace 不能更改。请新建一个条目。",
@@ -154,6 +157,9 @@ function Form({
   const { router } = useUi();
   const { source } = edit.value;
   const entry = parsedOrNothing(source);
+  const marked = entry && withMarkOf(edit.base, entry);
+  const written = marked === undefined || marked === entry ? source : renderEntry(marked);
+  const meta = toRecord(edit.base["Meta"]);
   const cancel = (
     <a class="button" href={router.href(cancelTo)} onClick={edit.discard}>
       {words.cancel}
@@ -162,7 +168,7 @@ function Form({
   const aside = (
     <>
       {edit.isNew || !edit.isChanged ? null : (
-        <LineDifference title={words.changes} before={renderEntry(edit.base)} after={source} />
+        <LineDifference title={words.changes} before={renderEntry(edit.base)} after={written} />
       )}
       <EntryTargets entry={entry} />
     </>
@@ -170,7 +176,7 @@ function Form({
 
   return (
     <EditForm edit={edit} permission={undefined} tools={cancel} aside={aside}>
-      <ManagedWarning meta={toRecord(edit.base["Meta"])} />
+      <ManagedWarning meta={meta} />
       <label class="field">
         {words.entry}
         <textarea
@@ -182,6 +188,7 @@ function Form({
           onInput={({ currentTarget }) => edit.change({ source: currentTarget.value })}
         />
       </label>
+      {ownerOf(meta) === "" ? null : <p class={marked === entry ? "quiet" : "page-alert"}>{words.release}</p>}
       <Warnings entry={entry ?? {}} />
     </EditForm>
   );
