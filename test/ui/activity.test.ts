@@ -126,7 +126,7 @@ describeInBrowser("an agent with a past", () => {
     await root.json(`PUT acl/policy/${ID}`, { Name: "widened", Rules: rules("write") });
     const page = await open("activity?q=widened");
     await page.getByRole("button", { name: /^Access/u }).click();
-    const row = page.locator(".event-acl", { hasText: "Access changed" });
+    const row = page.locator(".event-acl", { hasText: "Policy changed" });
     await row.getByRole("button", { name: "Show all 3" }).click();
 
     expect(await row.locator(".event-grants > li").allInnerTexts()).toEqual([
@@ -138,6 +138,13 @@ describeInBrowser("an agent with a past", () => {
     expect(await row.locator(".event-author").innerText()).toBe("by Initial Management Token");
     expect(await row.getByRole("link").getAttribute("href")).toEndWith(`/acls/policies/${ID}`);
     expect([await accessibilityViolations(page), problems]).toEqual([[], []]);
+  });
+
+  test("a deleted token is named by its kind and its accessor ID", async () => {
+    const { AccessorID } = await root.json("PUT acl/token", { Description: "short-lived" });
+    await root.json(`DELETE acl/token/${AccessorID}`);
+    const page = await open("activity?q=short-lived");
+    await page.locator(".event-acl", { hasText: "Token deleted" }).getByText(AccessorID).waitFor();
   });
 
   test("the service list shows each service's last hour, and the History tab a period's details", async () => {

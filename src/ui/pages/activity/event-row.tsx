@@ -27,9 +27,9 @@ export function EventRow({
   const names: Readonly<Record<string, string>> = useText(eventText);
   const { router } = useUi();
 
-  const { Time = 0, Kind, Name, Operation, Output, Author, AccessorID } = event;
+  const { Time = 0, Kind, Name, Operation, Output, Author, AccessorID, ACLKind } = event;
   const category = categoryOf(event);
-  const name = `${Kind} ${Kind === "health" ? category : Operation}`;
+  const name = `${ACLKind || Kind} ${Kind === "health" ? category : Operation}`;
   const isOpen = Kind === "key" && router.query.value.get("open") === idOf(event);
   const exactTime = new Date(Time).toISOString();
 
@@ -81,8 +81,10 @@ function Subject({ event }: { readonly event: ActivityEvent }): JSX.Element {
   const words = useText(text);
   const { router } = useUi();
   const { Kind, Operation, Name, Node, ServiceName, ServiceID, ConfigKind, ACLKind, ID, Fields } = event;
+  // Tokens may share a name, and a deleted one has no page.
+  const accessor = ACLKind === "token" && Name !== "" ? ID : "";
   const detail =
-    ServiceID === "" ? (Kind === "health" ? Name : ConfigKind || ACLKind) : words.on(ServiceID, Node);
+    ServiceID === "" ? (Kind === "health" ? Name : ConfigKind || accessor) : words.on(ServiceID, Node);
   return (
     <div class="event-subject">
       <a class="row-link" href={router.href(routeOf(event))}>

@@ -18,18 +18,21 @@ export function Security(): JSX.Element {
       <h2>{words.security}</h2>
       <Loaded live={useLive(securityChecklist)}>
         {(points) => {
-          const open = points.filter(({ Open }) => Open);
+          // Settings that await a restart are a note, and no check.
+          const checks = points.filter(({ Name }) => Name !== "pending");
+          const shown = points.filter(({ Name, Open }) => Open || Name === "pending");
           return (
             <>
               <Findings
                 none={words.noFindings}
-                findings={open.map(({ Title, Fact, Remedy }) => ({
-                  health: "warning",
+                findings={shown.map(({ Title, Open, Fact, Remedy }) => ({
+                  health: Open ? "warning" : "unknown",
+                  label: Open ? undefined : words.info,
                   fact: `${Title}: ${Fact}`,
                   remedy: Remedy,
                 }))}
               />
-              <p class="quiet">{words.passed(points.length - open.length, points.length)}</p>
+              <p class="quiet">{words.passed(checks.filter(({ Open }) => !Open).length, checks.length)}</p>
             </>
           );
         }}
