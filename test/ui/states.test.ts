@@ -62,7 +62,7 @@ describeInBrowser("a page", () => {
       gate.answer = ({ pathname }) =>
         pathname.startsWith("/v1/kv/") ? new Response(denial, { status: 403 }) : undefined;
       const { page, problems } = await openPage(`${gate.url}/ui/dc1/kv/app/`);
-      await page.getByText("this token has no read access.").first().waitFor();
+      await page.getByText("This token may not read this.").first().waitFor();
       await page.getByText(denial).first().waitFor();
       expect(problems).toEqual([]);
     },

@@ -31,6 +31,8 @@ export interface Need {
   readonly Resource: string;
   /** Name of the one object that is read, for which ACLs answer as if it did not exist. "" stands for any name. */
   readonly Segment?: string;
+  /** Set if the object is not in the page's namespace. */
+  readonly Namespace?: string;
 }
 
 /** Value that updates itself until closed. */

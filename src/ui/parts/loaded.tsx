@@ -19,7 +19,7 @@ const text = messages({
     silentWhy: "Check that the agent is running and reachable.",
     leaderless: "No cluster leader.",
     leaderlessWhy: "Start the unreachable servers. Reads return stale data; writes are unavailable.",
-    denied: "Permission denied: this token has no read access.",
+    denied: "This token may not read this.",
     deniedAct: "This token is not authorized for this action.",
     unknownToken: "Your ACL token was not found.",
     unknownTokenWhy: "It has expired or was deleted. Log in with another token.",
@@ -37,7 +37,7 @@ const text = messages({
     silentWhy: "请确认 Agent 正在运行且地址正确。",
     leaderless: "集群没有 Leader。",
     leaderlessWhy: "请启动不可达的服务器。读取返回旧数据，暂时无法写入。",
-    denied: "权限不足：此令牌无权读取。",
+    denied: "此令牌无权读取。",
     deniedAct: "此令牌无权执行此操作。",
     unknownToken: "未找到您的 ACL 令牌。",
     unknownTokenWhy: "它已到期或已被删除。请用其他令牌登录。",
@@ -211,7 +211,7 @@ export function ProblemPanel({
           <Requires needs={needs} />
         </p>
       ) : null}
-      <MissingRule text={why} />
+      <MissingRule text={why} needs={needs} />
       {problem.kind === "denied" && access.token.value === "" ? (
         <p>
           <button type="button" onClick={() => void (isLoginShown.value = true)}>

@@ -39,37 +39,63 @@ export const text = messages({
   },
 });
 
-export function MissingRuleAdvice({ request }: { readonly request: AclExplainQuery }): JSX.Element | null {
+/** Shows the rules that all of `requests` lack, as one block. */
+export function MissingRuleAdvice({
+  requests,
+}: {
+  readonly requests: readonly AclExplainQuery[];
+}): JSX.Element | null {
   const words = useText(text);
   const { live, access } = useUi();
-  const [found, setFound] = useState<AclExplanation>();
+  const [found, setFound] = useState<readonly AclExplanation[]>([]);
   useEffect(() => {
     // Consul agents lack this endpoint, so errors are ignored.
-    explainAcl(live.agent, request).then(setFound, () => undefined);
-  }, [JSON.stringify(request)]);
+    Promise.all(requests.map((request) => explainAcl(live.agent, request))).then(setFound, () => undefined);
+  }, [JSON.stringify(requests)]);
 
-  const verdict = found?.Rights.find(({ MissingRules }) => MissingRules !== "");
-  if (found === undefined || verdict === undefined) return null;
+  const verdicts = found.flatMap(
+    ({ Rights }) => Rights.find(({ MissingRules }) => MissingRules !== "") ?? [],
+  );
+  if (found[0] === undefined || verdicts.length === 0) return null;
 
   const isAnonymous = access.token.value === "";
-  const requested = verdict.Name === "" ? verdict.Right : `${verdict.Right} ${JSON.stringify(verdict.Name)}`;
+  const requested = verdicts
+    .map(({ Right, Name }) => (Name === "" ? Right : `${Right} ${JSON.stringify(Name)}`))
+    .join(", ");
+  const rules = verdicts.map(({ MissingRules }) => MissingRules).join("\n");
+  const isBeyond = verdicts.some(({ BeyondNamespace }) => BeyondNamespace);
   return (
     <div class="missing-rule">
-      {verdict.InTheWay.map(({ Rule, PolicyName }) => (
-        <p key={Rule}>{words.deniedBy(Rule, PolicyName)}</p>
-      ))}
-      <p>{isAnonymous ? words.anonymous : verdict.BeyondNamespace ? words.beyondNamespace : words.rule}</p>
-      <CommandLine command={verdict.MissingRules} />
+      {verdicts
+        .flatMap(({ InTheWay }) => InTheWay)
+        .map(({ Rule, PolicyName }) => (
+          <p key={Rule}>{words.deniedBy(Rule, PolicyName)}</p>
+        ))}
+      <p>{isAnonymous ? words.anonymous : isBeyond ? words.beyondNamespace : words.rule}</p>
+      <CommandLine command={rules} />
       <CopyButton
         value={
           isAnonymous
-            ? words.requestToken(requested, verdict.MissingRules)
-            : words.request(found.AccessorID, requested, verdict.MissingRules)
+            ? words.requestToken(requested, rules)
+            : words.request(found[0].AccessorID, requested, rules)
         }
         label={words.copyRequest}
       />
     </div>
   );
+}
+
+/** Shows the rules that a source lacks. One without a name needs the whole resource. */
+export function NeededRules({ needs }: { readonly needs: readonly Need[] }): JSX.Element {
+  const requests = needs.map(({ Resource, Segment = "", Namespace }): AclExplainQuery => ({
+    kind: "right",
+    right: `${Resource}:read`,
+    name: Segment,
+    isPrefix: Segment === "" || Resource === "key",
+    targetNamespace: Namespace,
+    accessor: undefined,
+  }));
+  return <MissingRuleAdvice requests={requests} />;
 }
 
 export interface HiddenProps {
@@ -112,23 +138,12 @@ export function AbsentOrHidden({
   });
   if (hiding === undefined) return <>{children}</>;
 
-  const { Resource, Segment: name } =
-    needs.find(({ Segment }, at) => Segment && granted?.[at] === false) ?? {};
+  const lacking = needs.filter((_, at) => granted?.[at] === false);
   return (
     <div data-state="hidden">
       <p class="panel-title">{isObject ? words.hiddenObject : words.hiddenRows}</p>
       {hiding.length === 0 ? null : <p>{requires(hiding)}</p>}
-      {name === undefined ? null : (
-        <MissingRuleAdvice
-          request={{
-            kind: "right",
-            right: `${Resource}:read`,
-            name,
-            isPrefix: Resource === "key",
-            accessor: undefined,
-          }}
-        />
-      )}
+      {needs.some(({ Segment }) => Segment) ? <NeededRules needs={lacking} /> : null}
     </div>
   );
 }

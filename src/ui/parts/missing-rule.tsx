@@ -1,12 +1,20 @@
 /** Shows the ACL rule that would allow a denied request. */
 import type { JSX } from "preact";
 import { parseMissingPermission, parseDeniedRequest } from "../../domain/errors/match.ts";
+import type { Need } from "../data/live.ts";
 import { lazy } from "./lazy.ts";
 
 const Advice = lazy(async () => (await import("./missing-rule-advice.tsx")).MissingRuleAdvice);
+const NeededRules = lazy(async () => (await import("./missing-rule-advice.tsx")).NeededRules);
 
-/** Parses an error message. Renders nothing unless it is a permission error. */
-export function MissingRule({ text }: { readonly text: string }): JSX.Element | null {
+/** Parses an error message. Renders nothing unless it is a permission error. `needs` completes a bare one. */
+export function MissingRule({
+  text,
+  needs = [],
+}: {
+  readonly text: string;
+  readonly needs?: readonly Need[];
+}): JSX.Element | null {
   const denial = parseMissingPermission(text);
   if (denial !== undefined) {
     const name = unquoted(denial["name"] ?? '""');
@@ -16,8 +24,9 @@ export function MissingRule({ text }: { readonly text: string }): JSX.Element | 
   }
   const request = parseDeniedRequest(text);
   if (request === undefined) return null;
+  if (needs.some(({ Segment }) => Segment)) return <NeededRules needs={needs} />;
   const { method = "", path = "" } = request;
-  return <Advice key={text} request={{ kind: "request", method, path, accessor: undefined }} />;
+  return <Advice key={text} requests={[{ kind: "request", method, path, accessor: undefined }]} />;
 }
 
 /** Shows the rule for a permission known to be missing. `name` is "" for resources without segments. */
@@ -28,7 +37,7 @@ export function MissingPermission({
   readonly right: string;
   readonly name: string;
 }): JSX.Element {
-  return <Advice request={{ kind: "right", right, name, isPrefix: false, accessor: undefined }} />;
+  return <Advice requests={[{ kind: "right", right, name, isPrefix: false, accessor: undefined }]} />;
 }
 
 /** Unquotes a Go string, which is usually valid JSON; undefined otherwise. */

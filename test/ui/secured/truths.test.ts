@@ -40,6 +40,12 @@ function register(
   return root.json("PUT catalog/register", { Node, Address: "192.0.2.9", Service, Check });
 }
 
+async function createMethod(Name: string): Promise<void> {
+  const { publicKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
+  const Config = { JWTValidationPubKeys: [publicKey.export({ type: "spki", format: "pem" })] };
+  await root.json("PUT acl/auth-method", { Name, Type: "jwt", Config });
+}
+
 describeOnCluster("a missing object", () => {
   test("is absent only if the token could have read it", async () => {
     await register("tr-seen", { Service: "tr-web" });
@@ -58,6 +64,28 @@ describeOnCluster("a missing object", () => {
     await shows(page.locator("[data-state=hidden]"), "requires node:read.");
     await followLink(page, `${ui}/dc1/services/tr-web/instances/tr-seen/other/health-checks`);
     await shows(page, "Instance not found.");
+  });
+
+  test("offers all rules that it needs, none of which denies", async () => {
+    await register("tr-far", { Service: "tr-shy" });
+    const Sources = [{ Name: "web", Action: "deny" }];
+    await root.json("PUT config", { Kind: "service-intentions", Name: "tr-shy", Sources });
+    const { ID } = await root.json("PUT acl/policy", {
+      Name: "tr-growing",
+      Rules: 'key "a" { policy = "read" }',
+    });
+    const { token } = await root.withNewToken({ Policies: [{ ID }] });
+    const page = await open("dc1/intentions/:default:web::default:tr-shy", token);
+    const advice = page.locator(".missing-rule");
+    await shows(advice, 'service "tr-shy" { policy = "read", intentions = "read" }');
+    expect((await page.locator("main").innerText()).match(/Permission denied/gu)).toHaveLength(1);
+
+    await followLink(page, `${ui}/dc1/services/tr-shy/instances`);
+    await shows(advice, "node_prefix");
+    const Rules = (await advice.innerText()).match(/^\w+ ".*\}/gmu)?.join("\n");
+    await root.json(`PUT acl/policy/${ID}`, { Name: "tr-growing", Rules });
+    await page.reload();
+    await shows(page, "tr-far");
   });
 
   test("that is a node takes its services off its open page", async () => {
@@ -92,6 +120,20 @@ describeOnCluster("a missing object", () => {
   });
 });
 
+describeOnCluster("a deleted namespace", () => {
+  test("keeps its page while that has unsaved edits", async () => {
+    await root.json("PUT namespace", { Name: "tr-drafts" });
+    const page = await open("~tr-drafts/dc1/acls/roles/create");
+    const name = page.getByLabel("Name", { exact: true });
+    await name.fill("unsaved");
+    await root.json("DELETE namespace/tr-drafts");
+    await shows(page, "Copy or discard your unsaved edits.");
+    expect(await name.inputValue()).toBe("unsaved");
+    await name.fill("");
+    await shows(page, "All namespaces");
+  });
+});
+
 describeOnCluster("an object of config sync", () => {
   const warning = "platform manages this with “config sync”";
 
@@ -117,6 +159,30 @@ describeOnCluster("an object of config sync", () => {
     await shows(page.getByRole("dialog"), warning);
   });
 
+  test("that is a binding rule does too", async () => {
+    await createMethod("tr-synced");
+    const rule = { AuthMethod: "tr-synced", BindType: "service", BindName: "web" };
+    const { ID } = await root.json("PUT acl/binding-rule", {
+      ...rule,
+      Description: "old [managed-by: platform]",
+    });
+    const page = await open("dc1/acls/auth-methods/tr-synced");
+    const [row, dialog] = [
+      page.getByRole("row", { name: /managed-by: platform/u }),
+      page.getByRole("dialog"),
+    ];
+    await row.getByRole("button").first().click();
+    await shows(dialog, warning);
+    await dialog.getByLabel("Description").fill("new");
+    await click(page, "Save");
+    await shows(row, "new");
+    expect(await root.json(`GET acl/binding-rule/${ID}`)).toMatchObject({
+      Description: "new [managed-by: platform]",
+    });
+    await row.getByRole("button").last().click();
+    await shows(dialog, warning);
+  });
+
   test("that is a config entry does too, and so do its intentions", async () => {
     const Meta = { "managed-by": "platform" };
     const entry = { Kind: "service-intentions", Name: "tr-db", Sources: [{ Name: "web", Action: "deny" }] };
@@ -130,6 +196,11 @@ describeOnCluster("an object of config sync", () => {
     await click(page, "Edit");
     await shows(page, warning);
     await page.locator("textarea").fill(JSON.stringify(entry).replace("deny", "allow"));
+    await shows(page.locator(".line-added"), '"allow"');
+    await shows(page.locator(".page-alert"), 'To release the entry, set "managed-by" to ""');
+    expect(await page.locator(".line-added", { hasText: "managed-by" }).count()).toBe(
+      await page.locator(".line-removed", { hasText: "managed-by" }).count(),
+    );
     await click(page, "Save");
     await shows(page, "Saved service-intentions/tr-db.");
     expect(await root.json<object>("GET config/service-intentions/tr-db")).toMatchObject({
@@ -142,9 +213,7 @@ describeOnCluster("an object of config sync", () => {
 describeOnCluster("a change of access", () => {
   test("to a role of a binding rule is reviewed, also if it is only a new name", async () => {
     const { ID } = await root.json("PUT acl/role", { Name: "tr-staff" });
-    const { publicKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
-    const Config = { JWTValidationPubKeys: [publicKey.export({ type: "spki", format: "pem" })] };
-    await root.json("PUT acl/auth-method", { Name: "tr-login", Type: "jwt", Config });
+    await createMethod("tr-login");
     const page = await open("dc1/acls/auth-methods/tr-login");
     await click(page, "New rule…");
     await page.getByLabel("Bind type").selectOption("role");

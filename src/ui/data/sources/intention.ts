@@ -10,7 +10,7 @@ import { toIntention, type IntentionRow } from "../../../client/mesh/rows.ts";
 import * as wireIntention from "../../../wire/structs/intention.ts";
 import { exactNamesOf, hasSlash, intentionKeyOf, type IntentionKey } from "../../model/mesh/intention-key.ts";
 import type { Endpoints } from "../../model/mesh/intentions.ts";
-import { withRelativeNames } from "../../model/mesh/relative-names.ts";
+import { splitRelativeName, withRelativeNames } from "../../model/mesh/relative-names.ts";
 import type { AgentApi, Source } from "../live.ts";
 
 /** Intention with its raw JSON, so that fields unknown to the UI are written back. */
@@ -69,9 +69,12 @@ function findListed(json: unknown, key: IntentionKey): JsonRecord {
 }
 
 export function intentionOf(ends: Endpoints): Source<RawIntention> {
+  const { namespace, name } = splitRelativeName(ends.destination);
   return {
     key: `intention:${JSON.stringify(ends)}`,
-    needs: [{ Resource: "intention", Segment: ends.destination }],
+    needs: [
+      { Resource: "intention", Segment: name, ...(namespace === undefined ? {} : { Namespace: namespace }) },
+    ],
     // The stream reports only the entries of the page's namespace.
     ...(ends.destination.includes("/") ? { topics: [], canBlock: true } : { topics: ["config"] }),
     read: async (agent, options) => {
