@@ -134,7 +134,12 @@ describeInBrowser("a cluster of three servers", () => {
       await page.getByText("Recover from permanent server loss").click();
       await page.locator(".leaderless").getByText("proconsul operator recover inspect DATA-DIR").waitFor();
 
+      await followLink(page, `${client.url}/ui/dc1/overview`);
+      await page.locator(".tile", { hasText: /^\s*Nodes.*Last known: /u }).waitFor();
+      await page.locator(".tile", { hasText: /^\s*Servers.*state unknown/u }).waitFor();
+
       await servers[0].end("SIGKILL");
+      await page.locator(".disconnected").getByRole("link", { name: "Show servers" }).click();
       await page.getByText("no server responds", { exact: true }).waitFor();
       await page.getByRole("row", { name: /^s1 unreachable unknown .*Start it$/u }).waitFor();
 

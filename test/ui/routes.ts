@@ -118,6 +118,6 @@ export async function claimsOfAbsence(page: Page): Promise<readonly string[]> {
   const lines = (await page.locator("main").innerText()).split("\n");
   const claim = /^\s*No |\bhas no |not found|may have been|\bNot used|\b[Rr]emoved\b|\bis empty/u;
   const qualified =
-    /hidden|visible to|has no leader|^Permission denied|^Page not found|^No (?:cluster leader|server responds|known Consul servers)/u;
+    /hidden|visible to|^Permission denied|^Page not found|^No (?:cluster leader|server responds|known Consul servers)/u;
   return lines.filter((line) => claim.test(line) && !qualified.test(line));
 }

@@ -11,7 +11,7 @@ import { itemOf } from "./navigation-items.ts";
 
 const text = messages({
   en: {
-    leaderless: "The cluster has no leader.",
+    leaderless: "The agent finds no leader.",
     frozen: "Health statuses are not updated.",
     lost: (names: readonly string[]) =>
       names.length === 1
@@ -23,7 +23,7 @@ const text = messages({
     open: "Show servers",
   },
   zh: {
-    leaderless: "集群当前没有 Leader。",
+    leaderless: "Agent 找不到 Leader。",
     frozen: "健康状态不再更新。",
     lost: (names: readonly string[]) => `服务器 ${names.join("、")} 不可达。`,
     twoVoters: "集群没有冗余的服务器。",
@@ -36,7 +36,7 @@ const text = messages({
 /** Without `operator:read`, it names the failed servers that gossip shows to the token. */
 export function ClusterBanner(): JSX.Element | null {
   const words = useText(text);
-  const { live, router, hiddenSections } = useUi();
+  const { live, router } = useUi();
   const view = useCluster();
   const members = useLive(serverMembers).value.value ?? [];
   const isLocal = useIsLocalDatacenter();
@@ -59,9 +59,15 @@ export function ClusterBanner(): JSX.Element | null {
       <span role="alert">
         <Icon name="alert" /> <strong>{title}</strong> {detail}
       </span>{" "}
-      {hiddenSections.value.includes("cluster") ? null : (
-        <a href={router.href({ page: "cluster" })}>{words.open}</a>
-      )}
+      <ClusterLink />
     </p>
   );
+}
+
+/** Renders nothing on the Cluster page, or if the token cannot use it. */
+export function ClusterLink(): JSX.Element | null {
+  const words = useText(text);
+  const { router, hiddenSections } = useUi();
+  if (hiddenSections.value.includes("cluster") || router.address.value.route.page === "cluster") return null;
+  return <a href={router.href({ page: "cluster" })}>{words.open}</a>;
 }

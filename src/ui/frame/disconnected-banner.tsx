@@ -5,6 +5,8 @@ import { Age } from "../parts/age.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { useIsDisconnected, useText, useUi } from "../parts/ui.ts";
 import { messages } from "../text/language.ts";
+import { useIsLocalDatacenter } from "../parts/hooks/use-cluster.ts";
+import { ClusterLink } from "./cluster-banner.tsx";
 import { text as frameText } from "./text.ts";
 
 const text = messages({
@@ -25,6 +27,7 @@ export function DisconnectedBanner(): JSX.Element | null {
   const words = useText(text);
   const { lastContact } = useText(frameText);
   const { asOfMs, problem } = useUi().live.connection.value;
+  const isLocal = useIsLocalDatacenter();
   if (!useIsDisconnected()) return null;
   // The agent answers 500 if it cannot reach the servers. A reverse proxy in front of a dead agent answers 502.
   const hasResponse = problem?.kind === "refused" && problem.status === 500;
@@ -37,7 +40,8 @@ export function DisconnectedBanner(): JSX.Element | null {
         <span>
           {lastContact} <Age at={asOfMs} />
         </span>
-      )}
+      )}{" "}
+      {hasResponse && isLocal ? <ClusterLink /> : null}
     </p>
   );
 }

@@ -68,7 +68,7 @@ export function useStatusFilter<Row>(
   }, [rows, wanted]);
 }
 
-/** Shown even with a count of zero, since "Failing 0" is an answer. */
+/** Shown even with a count of zero, since "Failing 0" is an answer. A list without rows has no counts. */
 const permanent: ReadonlySet<StatusFilter> = new Set(["critical", "warning", "passing"]);
 
 /** `children` are further filters on the same line. */
@@ -96,7 +96,7 @@ export function StatusChips<Row>({
       ) : (
         <StatusBadge state={badgeOf(status)} label={words[status]} />
       )}{" "}
-      <strong>{renderCount(count, language.value)}</strong>
+      {total === 0 ? null : <strong>{renderCount(count, language.value)}</strong>}
     </button>
   );
 

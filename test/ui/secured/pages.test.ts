@@ -39,7 +39,10 @@ describeInBrowser("the pages of a client agent", () => {
     for await (const url of visitAll(page, sampleUrls(cluster.httpUrl, ids))) {
       const hidden = await page.locator("[data-state=hidden]").allInnerTexts();
       const unnamed = hidden.filter((text) => !/\w:(?:read|list|write)/u.test(text));
-      failures.push(...[...(await claimsOfAbsence(page)), ...unnamed].map((text) => `${text} on ${url}`));
+      const zeros = (await page.locator("main").innerText()).match(/^0\b.*/gmu) ?? [];
+      failures.push(
+        ...[...(await claimsOfAbsence(page)), ...unnamed, ...zeros].map((text) => `${text} on ${url}`),
+      );
       if (hidden.length > 0) explained.add(url.slice(`${cluster.httpUrl}/ui/dc1/`.length));
     }
 

@@ -38,7 +38,7 @@ export function Page(): JSX.Element {
   return (
     <>
       <PageTitle title={words.activity}>
-        {total === undefined ? null : <span class="quiet">{words.events(total)}</span>}
+        {total ? <span class="quiet">{words.events(total)}</span> : null}
         <span class="gap" />
         <ActivityCommands selector={selectorOf(view)} />
       </PageTitle>
@@ -129,7 +129,9 @@ function KindChips({
             <i class={`swatch hue-${kind === "health" ? kind : looks[kind].hue}`} />
             {words[kind]}{" "}
             <span class="quiet">
-              {counts && renderCount(sumOf(counts.filter(({ Kind }) => Kind === kind)), language.value)}
+              {counts?.length
+                ? renderCount(sumOf(counts.filter(({ Kind }) => Kind === kind)), language.value)
+                : ""}
             </span>
           </button>
         ))}

@@ -47,7 +47,7 @@ export function Page(): JSX.Element {
   return (
     <>
       <PageTitle title={words.map}>
-        {graph === undefined ? null : (
+        {graph === undefined || graph.services.size === 0 ? null : (
           <span class="quiet">{words.size(graph.services.size, graph.calls.length)}</span>
         )}
       </PageTitle>

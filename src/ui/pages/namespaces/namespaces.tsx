@@ -52,7 +52,7 @@ export function Page(): JSX.Element {
   return (
     <div class="quotas">
       <PageTitle title={words.namespaces}>
-        <span class="quiet">{live.value.value?.length}</span>
+        <span class="quiet">{live.value.value?.length || ""}</span>
         <span class="gap" />
         {live.value.value === undefined ? null : <CreateButton />}
         <CopyCommands

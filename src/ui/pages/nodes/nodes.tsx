@@ -90,7 +90,7 @@ export function Page(): JSX.Element {
   return (
     <>
       <PageTitle title={words.nodes}>
-        {own === undefined ? null : <span class="quiet">{renderCount(own.length, language.value)}</span>}
+        {own?.length ? <span class="quiet">{renderCount(own.length, language.value)}</span> : null}
         <span class="gap" />
         <CopyCommands
           commands={{

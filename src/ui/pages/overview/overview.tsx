@@ -71,7 +71,7 @@ export function Page(): JSX.Element {
           facts === undefined || totals === undefined ? null : (
             <>
               {isLeaderless ? <h2 class="section-title">{words.lastKnown + sentence}</h2> : null}
-              <Tiles totals={totals}>
+              <Tiles totals={totals} isOld={isLeaderless || prefix !== ""}>
                 <ServerTile />
               </Tiles>
               <IssueList issues={issues} />

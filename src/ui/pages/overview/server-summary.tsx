@@ -1,13 +1,13 @@
 /** The servers on the overview: a tile with the failure tolerance, and a table. */
 import type { JSX } from "preact";
 import { servers } from "../../data/sources/cluster.ts";
-import { healthOfCluster } from "../../model/cluster/servers.ts";
+import { healthOfCluster, type ClusterView } from "../../model/cluster/servers.ts";
 import { useCluster } from "../../parts/hooks/use-cluster.ts";
 import { useLive } from "../../parts/hooks/use-live.ts";
 import { Icon } from "../../parts/icon.tsx";
 import { Loaded } from "../../parts/loaded.tsx";
 import { StatusBadge } from "../../parts/status-badge.tsx";
-import { useText, useUi } from "../../parts/ui.ts";
+import { useIsDisconnected, useText, useUi } from "../../parts/ui.ts";
 import { messages } from "../../text/language.ts";
 import { ServerTable } from "../cluster/server-table.tsx";
 
@@ -17,6 +17,7 @@ const text = messages({
     denied: "The status of the servers requires the permission operator:read.",
     tolerance: (count: number) => `Failure tolerance: ${count}`,
     lost: (count: number) => `${count} unreachable`,
+    unknown: "state unknown",
     details: "Backups, certificates and diagnosis",
   },
   zh: {
@@ -24,26 +25,45 @@ const text = messages({
     denied: "查看服务器状态需要 operator:read 权限。",
     tolerance: (count: number) => `容错数：${count}`,
     lost: (count: number) => `${count} 台不可达`,
+    unknown: "状态未知",
     details: "备份、证书和诊断",
   },
 });
 
-/** Renders nothing without a leader or without `operator:read`. */
+/** Renders nothing while loading, or without `operator:read`. */
 export function ServerTile(): JSX.Element | null {
   const words = useText(text);
   const { router } = useUi();
   const view = useCluster();
-  if (view === undefined) return null;
+  const { problem } = useLive(servers).freshness.value;
+  const isUnknown = problem !== undefined && problem.kind !== "denied" && problem.kind !== "absent";
+  const isDisconnected = useIsDisconnected();
+  if (view === undefined && !isUnknown) return null;
 
-  const { rows, lost, failureTolerance, voterCount } = view;
   return (
     <li class="card tile">
       <a class="tile-total" href={router.href({ page: "cluster" })}>
         <span>
           <Icon name="cluster" /> {words.servers}
         </span>{" "}
-        <strong>{rows.length}</strong>
+        <strong>{view?.rows.length ?? "?"}</strong>
       </a>
+      {view === undefined || isUnknown || isDisconnected ? (
+        <p>
+          <StatusBadge state="unknown" label={words.unknown} />
+        </p>
+      ) : (
+        <ServerStates view={view} />
+      )}
+    </li>
+  );
+}
+
+function ServerStates({ view }: { readonly view: ClusterView }): JSX.Element {
+  const words = useText(text);
+  const { rows, lost, failureTolerance, voterCount } = view;
+  return (
+    <>
       <p>
         {lost.length === 0 ? null : <StatusBadge state="critical" label={words.lost(lost.length)} />}
         <StatusBadge
@@ -60,7 +80,7 @@ export function ServerTile(): JSX.Element | null {
           />
         ))}
       </div>
-    </li>
+    </>
   );
 }
 

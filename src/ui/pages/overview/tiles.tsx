@@ -11,9 +11,12 @@ import { badgeOf, isSplit, type StatusFilter } from "../../model/health/status-f
 /** `children` are further tiles. */
 export function Tiles({
   totals,
+  isOld,
   children,
 }: {
   readonly totals: Totals;
+  /** True if the totals are only the last known ones. */
+  readonly isOld: boolean;
   readonly children: ComponentChildren;
 }): JSX.Element | null {
   const words = useText(text);
@@ -21,9 +24,21 @@ export function Tiles({
   if (totals.services.total + totals.nodes.total === 0) return null;
   return (
     <ul class="tiles" aria-label={words.totals}>
-      <Tile title={words.servicesTitle} icon="services" tally={totals.services} list={{ page: "services" }} />
-      <Tile title={words.instancesTitle} icon="overview" tally={totals.instances} />
-      <Tile title={words.nodesTitle} icon="nodes" tally={totals.nodes} list={{ page: "nodes" }} />
+      <Tile
+        isOld={isOld}
+        title={words.servicesTitle}
+        icon="services"
+        tally={totals.services}
+        list={{ page: "services" }}
+      />
+      <Tile isOld={isOld} title={words.instancesTitle} icon="overview" tally={totals.instances} />
+      <Tile
+        isOld={isOld}
+        title={words.nodesTitle}
+        icon="nodes"
+        tally={totals.nodes}
+        list={{ page: "nodes" }}
+      />
       {children}
     </ul>
   );
@@ -36,11 +51,13 @@ function Tile({
   title,
   icon,
   tally,
+  isOld,
   list,
 }: {
   readonly title: string;
   readonly icon: IconName;
   readonly tally: Tally;
+  readonly isOld: boolean;
   /** List that the total and the counts link to. */
   readonly list?: Route;
 }): JSX.Element {
@@ -60,6 +77,7 @@ function Tile({
         <strong>{renderCount(tally.total, language.value)}</strong>
       </MaybeLink>
       <p>
+        {isOld ? words.lastKnown : null}
         {found.map((status) => (
           <MaybeLink key={status} class={`state state-${badgeOf(status)}`} href={hrefOf(status)}>
             {renderCount(tally[status] ?? 0, language.value)} {words[status]}

@@ -60,7 +60,7 @@ export function Page(): JSX.Element {
   return (
     <>
       <PageTitle title={words.services}>
-        {rows === undefined ? null : (
+        {rows === undefined || rows.length === 0 ? null : (
           <span class="quiet">
             {search.typed === "" ? count(rows) : words.ofAll(count(shown), count(rows))}
           </span>

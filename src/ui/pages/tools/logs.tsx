@@ -67,7 +67,7 @@ export function Page(): JSX.Element {
   return (
     <>
       <PageTitle title={words.logs}>
-        <span class="quiet">{words.count(found.length, lines.length)}</span>
+        <span class="quiet">{lines.length === 0 ? "" : words.count(found.length, lines.length)}</span>
         <span class="gap" />
         <CopyCommands
           commands={{
