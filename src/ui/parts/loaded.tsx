@@ -211,7 +211,7 @@ export function ProblemPanel({
           <Requires needs={needs} />
         </p>
       ) : null}
-      <MissingRule text={why} needs={needs} />
+      <MissingRule text={why} needs={state === "hidden" ? needs : []} />
       {problem.kind === "denied" && access.token.value === "" ? (
         <p>
           <button type="button" onClick={() => void (isLoginShown.value = true)}>

@@ -7,7 +7,7 @@ import { lazy } from "./lazy.ts";
 const Advice = lazy(async () => (await import("./missing-rule-advice.tsx")).MissingRuleAdvice);
 const NeededRules = lazy(async () => (await import("./missing-rule-advice.tsx")).NeededRules);
 
-/** Parses an error message. Renders nothing unless it is a permission error. `needs` completes a bare one. */
+/** Parses an error message. Renders nothing unless it is a permission error, or `needs` names what was denied. */
 export function MissingRule({
   text,
   needs = [],
@@ -22,9 +22,9 @@ export function MissingRule({
       <MissingPermission key={text} right={denial["right"] ?? ""} name={name} />
     );
   }
+  if (needs.some(({ Segment }) => Segment)) return <NeededRules needs={needs} />;
   const request = parseDeniedRequest(text);
   if (request === undefined) return null;
-  if (needs.some(({ Segment }) => Segment)) return <NeededRules needs={needs} />;
   const { method = "", path = "" } = request;
   return <Advice key={text} requests={[{ kind: "request", method, path, accessor: undefined }]} />;
 }

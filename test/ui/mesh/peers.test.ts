@@ -164,6 +164,8 @@ describeInBrowser("cluster peering pages", () => {
         ? new Response("Permission denied: token lacks permission 'mesh:read'", { status: 403 })
         : answer?.(url, request);
     const page = await open("peers/east/exported-services");
+    // A reused tab has cached the entry.
+    await page.reload();
     await page.getByText("Pending exports are not listed").waitFor();
     await page.getByRole("link", { name: "web", exact: true }).waitFor();
     expect(await page.getByText("via *").count()).toBe(0);
