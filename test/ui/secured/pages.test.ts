@@ -39,7 +39,9 @@ describeInBrowser("the pages of a client agent", () => {
     for await (const url of visitAll(page, sampleUrls(cluster.httpUrl, ids))) {
       const hidden = await page.locator("[data-state=hidden]").allInnerTexts();
       const unnamed = hidden.filter((text) => !/\w:(?:read|list|write)/u.test(text));
-      const zeros = (await page.locator("main").innerText()).match(/^0\b.*/gmu) ?? [];
+      const zeros = (await page.locator(".page-title .quiet, .chip").allInnerTexts()).filter((text) =>
+        /(?:^|\s)0\b/u.test(text),
+      );
       failures.push(
         ...[...(await claimsOfAbsence(page)), ...unnamed, ...zeros].map((text) => `${text} on ${url}`),
       );

@@ -129,7 +129,7 @@ function KindChips({
             <i class={`swatch hue-${kind === "health" ? kind : looks[kind].hue}`} />
             {words[kind]}{" "}
             <span class="quiet">
-              {counts?.length
+              {counts?.some(({ Kind }) => Kind === kind)
                 ? renderCount(sumOf(counts.filter(({ Kind }) => Kind === kind)), language.value)
                 : ""}
             </span>
