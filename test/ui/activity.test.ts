@@ -144,7 +144,7 @@ describeInBrowser("an agent with a past", () => {
     const { AccessorID } = await root.json("PUT acl/token", { Description: "short-lived" });
     await root.json(`DELETE acl/token/${AccessorID}`);
     const page = await open("activity?q=short-lived");
-    await page.locator(".event-acl", { hasText: "Token deleted" }).getByText(AccessorID).waitFor();
+    await page.locator(".event-acl", { hasText: "Token deleted" }).getByText(String(AccessorID)).waitFor();
   });
 
   test("the service list shows each service's last hour, and the History tab a period's details", async () => {
