@@ -195,6 +195,6 @@ test("seeded histories keep their RPCs, log lines and row marks", async () => {
     667 warn Sync failed
     19 warn The agent token cannot read all of this node's services in the catalog, so
     47 warn The catalog has this service without its named ports and AI block until all
-    daa8cd3660e40f69"
+    922c3b59126dde2f"
   `);
 }, 30_000);

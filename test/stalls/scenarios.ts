@@ -391,7 +391,8 @@ function lists(): readonly Scenario[] {
       BindType: "role",
       BindName: "r",
     })),
-    { name: "DELETE acl/auth-method/m000000" },
+    // This one compacts the log of ACL changes, in one turn that the size limit of the log bounds.
+    { name: "DELETE acl/auth-method/m000000", batchSteps: 50_000 },
     list("GET config/service-resolver", "PUT config", (id) => ({ Kind: "service-resolver", Name: `s${id}` })),
     withBody("PUT config, the proxy defaults", { Kind: "proxy-defaults", Name: "global" }),
     list("GET connect/intentions", "PUT config", (id) => ({

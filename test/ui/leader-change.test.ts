@@ -16,13 +16,17 @@ const keys = Array.from({ length: keyCount }, (_, at) => ({
   Flags: at,
 }));
 
-/** Runs `fault` while the second transaction with `verb` is on its way. */
-async function duringSecond(page: Page, verb: string, fault: () => Promise<unknown>): Promise<void> {
+/** Runs `fault` while the `nth` transaction or batch with `verb` is on its way. */
+async function during(
+  page: Page,
+  { verb, nth }: { readonly verb: string; readonly nth: number },
+  fault: () => Promise<unknown>,
+): Promise<void> {
   let count = 0;
-  await page.route("**/v1/txn*", async (route) => {
+  await page.route(/\/v1\/(?:txn|kv-batch)/u, async (route) => {
     const isMatch = hasVerb(verb)(route.request());
     if (isMatch) count += 1;
-    await Promise.all([isMatch && count === 2 ? fault() : undefined, route.fallback()]);
+    await Promise.all([isMatch && count === nth ? fault() : undefined, route.fallback()]);
   });
 }
 
@@ -61,7 +65,7 @@ describeInBrowser("a change of leader", () => {
     await page.locator("details[open]").getByRole("button", { name: "Delete…" }).click();
     await page.getByRole("dialog").getByText(`${keyCount} keys`).waitFor();
     const first = await findLeader();
-    await duringSecond(page, "delete-cas", () =>
+    await during(page, { verb: "delete-cas", nth: 1 }, () =>
       until("the leader hands over", async () =>
         (await api.send("POST operator/raft/transfer-leader")).startsWith("200"),
       ),
@@ -74,7 +78,7 @@ describeInBrowser("a change of leader", () => {
       const leader = await findLeader();
       return leader !== first && leader;
     });
-    await duringSecond(page, "cas", () => second.end("SIGKILL"));
+    await during(page, { verb: "cas", nth: 2 }, () => second.end("SIGKILL"));
     const restoreButton = page.getByRole("button", { name: "Restore", exact: true });
     await clickUntil(restoreButton, page.getByText(`Restored ${keyCount} of ${keyCount} keys.`));
 
