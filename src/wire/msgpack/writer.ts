@@ -145,7 +145,8 @@ export class MsgpackWriter {
     const needed = Math.max(this.#at + count, this.#capacity);
     const spare = this.#size === 0 && needed <= spareBytesMax ? spares.pop() : undefined;
     if (spare !== undefined && spare.bytes.length >= needed) return this.#use(spare);
-    const grown = allocate(Math.max(this.#size * 2, needed, bufferBytesMin));
+    // With room for the fields after a large value, which would otherwise double the buffer.
+    const grown = allocate(Math.max(this.#size * 2, this.#at + count + bufferBytesMin, this.#capacity));
     grown.bytes.set(this.#bytes.subarray(0, this.#at));
     this.#use(grown);
   }

@@ -1,4 +1,4 @@
-import { describe, expect, test } from "bun:test";
+import { describe, expect, spyOn, test } from "bun:test";
 import * as fc from "fast-check";
 import { DecodeError } from "../../lib/errors.ts";
 import { MsgpackReader } from "../msgpack/reader.ts";
@@ -142,6 +142,56 @@ describe("the end of a pair", () => {
       found = reader.take();
     }
     expect(found?.length).toBe(bytes.length);
+  });
+
+  /** Reads two messages with values of these sizes, in pieces that have their own buffers, as from a socket. */
+  function readPieces(sizes: readonly number[], pieceBytes: number) {
+    const writer = new MsgpackWriter();
+    writer.nil();
+    writer.arrayHeader(sizes.length);
+    for (const size of sizes) writer.bytes(Uint8Array.from({ length: size }, (_, at) => at % 251));
+    const message = writer.take();
+
+    const reader = new PairReader(Infinity);
+    const stream = Uint8Array.from(Buffer.concat([message, message]));
+    const pairs: Uint8Array[] = [];
+    for (let at = 0; at < stream.length; at += pieceBytes) {
+      reader.push(stream.slice(at, at + pieceBytes));
+      for (let pair = reader.take(); pair !== undefined; pair = reader.take()) pairs.push(pair);
+      const received = Math.min(at + pieceBytes, stream.length);
+      expect(reader.heldBytes).toBe(received - pairs.length * message.length);
+    }
+    expect(pairs.map((pair) => Buffer.compare(pair, message))).toEqual([0, 0]);
+    return pairs;
+  }
+
+  test("is found after large values, with any size of pieces", async () => {
+    const sizes = fc.array(fc.nat(20_000), { maxLength: 6 });
+    await fc.assert(
+      fc.property(sizes, fc.integer({ min: 500, max: 9_000 }), (some, size) => void readPieces(some, size)),
+    );
+  });
+
+  test("a large value gets a buffer of its size", () => {
+    const [pair] = readPieces([500_000], 4096);
+    expect(pair?.buffer.byteLength).toBeLessThan(510_000);
+  });
+
+  test("many medium values are copied in linear time", () => {
+    using copies = spyOn(Uint8Array.prototype, "set");
+    readPieces(Array<number>(300).fill(5_000), 2048);
+    const copiedBytes = copies.mock.calls.reduce((sum, [source]) => sum + source.length, 0);
+    expect(copiedBytes).toBeLessThan(20 * 300 * 5_000);
+  });
+
+  test("an announced length reserves nothing", () => {
+    const reader = new PairReader(Infinity);
+    reader.push(Uint8Array.of(0xc0, 0xdb, 0x10, 0, 0, 0));
+    for (const size of [4096, 1]) {
+      expect(reader.take()).toBeUndefined();
+      reader.push(new Uint8Array(size));
+    }
+    expect(reader.takeRest().buffer.byteLength).toBeLessThan(8192);
   });
 
   test.each([

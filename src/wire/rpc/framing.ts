@@ -269,6 +269,8 @@ const extLast = 0xc9;
 const unusedTag = 0xc1;
 /** A pair is copied if its buffer is this many times larger: decoded values may be long-lived. */
 const sharedBufferFactor = 2;
+/** Room for the fields after a large value. A shorter piece of input is not worth deferring. */
+const slackBytes = 1024;
 
 /** Limits on the contents of one group. A value of one byte can grow several hundred times when it is decoded. */
 export interface ContentLimits {
@@ -298,6 +300,9 @@ export class PairReader {
   #valuesLeft: number;
   /** Our own buffer, which may be appended to. Pushed buffers must not be written past their end. */
   #grown: Uint8Array | undefined;
+  /** Input that follows `#end`. The scan skips a payload, so its pieces are copied once, when the last arrives. */
+  #deferred: Uint8Array[] = [];
+  #deferredBytes = 0;
 
   /** A group is `valueCount` values in a row and at most `pairBytesMax` bytes. */
   constructor(pairBytesMax: number, valueCount = 2, contentLimits = noContentLimits) {
@@ -309,7 +314,7 @@ export class PairReader {
 
   /** Bytes buffered and not yet returned in a pair. */
   get heldBytes(): number {
-    return this.#end - this.#start;
+    return this.#end - this.#start + this.#deferredBytes;
   }
 
   /** Appends input. The caller must not modify it afterwards. */
@@ -321,9 +326,10 @@ export class PairReader {
       this.#end = bytes.length;
       return;
     }
-    this.#reserve(bytes.length);
-    this.#bytes.set(bytes, this.#end);
-    this.#end += bytes.length;
+    this.#deferred.push(bytes);
+    this.#deferredBytes += bytes.length;
+    const isInPayload = this.#end + this.#deferredBytes < this.#at;
+    if (!isInPayload || bytes.length < slackBytes || isSmallPart(bytes.length, bytes)) this.#appendDeferred();
   }
 
   /**
@@ -352,13 +358,11 @@ export class PairReader {
       this.#grown = undefined;
     }
 
-    if (bytes.buffer.byteLength > sharedBufferFactor * length + 1024) {
-      return bytes.slice(start, start + length);
-    }
+    if (isSmallPart(length, bytes)) return bytes.slice(start, start + length);
     return length === bytes.length ? bytes : bytes.subarray(start, start + length);
   }
 
-  /** Returns the raw bytes after the last pair and resets the reader. */
+  /** Returns the raw bytes after the pair that was just taken, and resets the reader. */
   takeRest(): Uint8Array {
     const rest = this.#bytes.subarray(this.#start, this.#end);
     this.#start = this.#end;
@@ -373,11 +377,22 @@ export class PairReader {
     this.#maps = 0;
   }
 
+  #appendDeferred(): void {
+    this.#reserve(this.#deferredBytes);
+    for (const bytes of this.#deferred) {
+      this.#bytes.set(bytes, this.#end);
+      this.#end += bytes.length;
+    }
+    this.#deferred = [];
+    this.#deferredBytes = 0;
+  }
+
   #reserve(byteCount: number): void {
-    const held = this.heldBytes;
+    const held = this.#end - this.#start;
     // Returned pairs may alias this buffer, so its front is never overwritten.
     if (this.#bytes === this.#grown && this.#end + byteCount <= this.#bytes.length) return;
-    const grown = new Uint8Array(Math.max(1024, (held + byteCount) * 2));
+    // At least doubles, so that a message of many values is copied in linear time.
+    const grown = new Uint8Array(Math.max(2 * held, held + byteCount + slackBytes));
     grown.set(this.#bytes.subarray(this.#start, this.#end));
     this.#at -= this.#start;
     this.#bytes = grown;
@@ -429,6 +444,11 @@ export class PairReader {
     this.#at = at;
     this.#valuesLeft = left;
   }
+}
+
+/** Tests whether a view of `length` bytes would retain a much larger buffer. */
+function isSmallPart(length: number, { buffer }: Uint8Array): boolean {
+  return buffer.byteLength > sharedBufferFactor * length + slackBytes;
 }
 
 function bigEndian(bytes: Uint8Array, at: number, byteCount: number): number {
