@@ -37,6 +37,8 @@ export interface SharedList<T> {
   /** Renders all rows. Default: as an array. Required if `shared` is not an array. */
   readonly writeList?: WriteJson<readonly T[]>;
   readonly cursorOf: (row: T) => ByteString;
+  /** The array is known to render to more than `smallReplyBytesMax`, which saves the attempts to find that out. */
+  readonly isLarge?: boolean;
 }
 
 export function listResponse<T>(
@@ -79,6 +81,7 @@ export function wholeResponse<T>(
   const shown = (): readonly T[] => renderings.retention.derive(shared, `${list.variant} rows`, rows);
   const inPieces = (): Promise<HttpResponse> =>
     piecedResponse(request, context, { ...list, variant, headers, rows: shown });
+  if (list.isLarge === true) return inPieces();
   if (isArray && shared.length >= piecedRowsMin && shown().length >= piecedRowsMin) return inPieces();
 
   const gzip =
@@ -148,7 +151,7 @@ async function piecedResponse<T>(
     rows.length < streamedRowsMin
       ? renderOnce(context, [shared, `${encoding} within ${bytesMax}`], () => collect(render(), bytesMax))
       : undefined;
-  const small = await attempt(smallReplyBytesMax);
+  const small = list.isLarge === true ? undefined : await attempt(smallReplyBytesMax);
   if (small !== undefined) return { status: 200, headers, body: small };
 
   await admitLarge(job);

@@ -70,6 +70,8 @@ function lists(request: RoutedRequest, flag: "keys" | "recurse"): boolean {
   return true;
 }
 
+/** A larger value is rendered as bytes, since each step from a string to the socket would copy it. */
+const textValueBytesMax = 16 * 1024;
 /** Base64 makes a large reply of a larger value, which is rendered in one step and so waits beforehand. */
 const smallValueBytesMax = (smallReplyBytesMax * 3) / 4;
 
@@ -85,13 +87,15 @@ function entriesResponse(
   if (first === undefined) return plainResponse(404, "", headers);
   if (!lists(request, "recurse")) {
     if (request.query.has("raw")) return rawValueResponse(first.Value, headers);
-    if (!request.query.has("index") && (first.Value?.length ?? 0) <= smallValueBytesMax) {
+    const valueBytes = first.Value?.length ?? 0;
+    if (!request.query.has("index") && valueBytes <= textValueBytesMax) {
       return jsonResponse(request, entriesJson.json(entries), headers);
     }
     // Readers of a large value share one rendering, and so do watchers, which a change wakes together.
     return wholeResponse(request, context, {
       ...entryRendering,
       shared: context.renderings.listOf(first),
+      isLarge: valueBytes > smallValueBytesMax,
       headers,
     });
   }
