@@ -11,6 +11,7 @@ import { HealthCheck } from "../wire/structs/catalog.ts";
 import { RulesWorld } from "./testing/rules.ts";
 import { asSliced, completeWork, isSliced, startWork, filterSliced } from "../lib/async/sliced-work.ts";
 import { compileSinglePassFilter } from "../wire/filter/request-filter.ts";
+import { nodeRead } from "../wire/acl/row-checks.ts";
 import { StateStore } from "../state/store/store.ts";
 
 const Token = 'node "open" { policy = "read" } service "web" { policy = "read" }';
@@ -93,6 +94,28 @@ test("the service list can be filtered by tag without node permissions", async (
   });
 });
 
+const allNodes = 'node_prefix "" { policy = "read" }';
+const allServices = 'service_prefix "" { policy = "read" }';
+const selecting = cases.filter(([, request]) => !("Filter" in request));
+
+test.each(selecting.map((one) => [one[0].name, JSON.stringify(one[1]), one] as const))(
+  "%s %s reports hidden rows unless the token may read all",
+  async (_name, _request, one) => {
+    const readsAll = `${allNodes} ${allServices}`;
+    const butOne = [`${readsAll} node "shut" { policy = "deny" }`, allServices];
+    if (one[0] !== methods.catalogNodes) {
+      butOne.push(`${readsAll} service "web" { policy = "deny" }`, allNodes);
+    }
+    for (const world of [hit, miss]) {
+      expect(await send(world, one, readsAll)).toEqual(await send(world, one, ""));
+      // A Connect query for a denied service is empty, whatever it selects.
+      for (const token of "Connect" in one[1] ? butOne.slice(0, 2) : butOne) {
+        expect(await send(world, one, token)).toMatchObject({ ResultsFilteredByACLs: true });
+      }
+    }
+  },
+);
+
 const stepRows = 512;
 const limited = { ...allowAll, isUnlimited: false };
 
@@ -149,6 +172,16 @@ test.each([
   expect(aclFilter.markFiltered(methods.kvsGet.reply.zero).ResultsFilteredByACLs).toBe(isFiltered);
   // Readers of the same list share its rendering.
   expect(completeWork(aclFilter.rows(all, { may })) === all).toBe(!all.includes(hidden));
+});
+
+test("only a token that is being recorded has the rows checked that it may all read", () => {
+  const reads = [limited, { ...limited, probe: limited }].map((authorizer) => {
+    let isRead = false;
+    const unselected = (): number[] => [Number((isRead = true))];
+    completeWork(new AclFilter({ authorizer }).rows([], { may: () => true, checks: nodeRead, unselected }));
+    return isRead;
+  });
+  expect(reads).toEqual([false, true]);
 });
 
 test("pinned permissions outlast a change of the caller's", () => {

@@ -1,6 +1,7 @@
 /** Removes the rows that a caller may not read from a reply, and tracks `ResultsFilteredByACLs` for it. */
 import { peerAuthorizer, type Authorizer } from "../acl/authorizer.ts";
 import { type MayRead, type RowFilter, filterRows, derivedFilter } from "../acl/visible.ts";
+import type { Checks } from "../wire/acl/access.ts";
 import type { ReadMeta } from "./blocking.ts";
 import type { Caller } from "./context.ts";
 import {
@@ -37,6 +38,8 @@ interface Selection<T> {
    * `undefined` if the request has none.
    */
   readonly unselected?: (() => MaybeSliced<readonly T[]>) | undefined;
+  /** The checks that `may` executes. `unselected` is not read for a caller who passes them for every name. */
+  readonly checks?: Checks<never>;
 }
 
 /** By authorizer and test: the checks of one list that are in progress, or have hidden nothing. */
@@ -66,12 +69,18 @@ export class AclFilter {
     const { authorizer: own } = this.#caller;
     if (own.isUnlimited && selection.filter === undefined) return found;
     // Read before the first pause, so that both lists are of one state.
-    const others = !own.isUnlimited && this.#reportsFiltering ? selection.unselected?.() : undefined;
+    const others = !own.isUnlimited && this.#reportsFiltering ? this.#readUnselected(selection) : undefined;
     // A watcher's usual change needs no generator.
     if (selection.list !== undefined && (others ?? selection.filter) === undefined && !isSliced(found)) {
       return this.#readable(own, found, selection);
     }
     return this.#select<T>(own, { found, others }, selection);
+  }
+
+  #readUnselected<T>({ unselected, checks, list }: Selection<T>): MaybeSliced<readonly T[]> | undefined {
+    if (unselected === undefined || checks === undefined || !this.mayReadAll(checks)) return unselected?.();
+    list?.lists.forget(unselectedKey(list.key));
+    return undefined;
   }
 
   *#select<T>(
@@ -185,6 +194,16 @@ export class AclFilter {
     const isReadable = authorizer.isUnlimited || may(authorizer, row);
     this.#hides ||= !isReadable;
     return isReadable;
+  }
+
+  /** Tests whether the caller passes the checks for every name. A token that is being recorded needs each check. */
+  mayReadAll(checks: Checks<never>): boolean {
+    const { authorizer } = this.#caller;
+    const scoped = peerAuthorizer(authorizer, this.#peer);
+    return (
+      authorizer.probe === undefined &&
+      checks.every(({ permission, extent }) => extent === undefined && scoped.mayAll(permission, ""))
+    );
   }
 
   /** Keeps the present permissions for all further checks, so that a reply made in slices has one set of them. */

@@ -120,9 +120,12 @@ export class OrderedMap<V> {
   }
 
   *#valuesOf(prefix: string): Iterable<V> {
-    for (const [key, value] of this.#tree.entries(prefix, [])) {
-      if (!key.startsWith(prefix)) return;
-      yield value;
+    // Counts instead of testing each key, whose text is seldom in the processor's cache.
+    let left = this.countWithPrefix(prefix);
+    for (const entry of this.#tree.entries(prefix, [])) {
+      if (left === 0) return;
+      left -= 1;
+      yield entry[1];
     }
   }
 

@@ -44,13 +44,13 @@ import { failCheckEndpoint } from "./fail-check.ts";
 import { nodeServiceEndpoints } from "./node-services.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { mayReadNamed, enforce, permits } from "../../acl/declared-checks.ts";
-import { serviceRead, serviceNodeRead } from "../../wire/acl/row-checks.ts";
+import { nodeRead, serviceRead, serviceNodeRead } from "../../wire/acl/row-checks.ts";
 import { lowerName } from "../../domain/lower-name.ts";
 import { lookUpService, type ServiceLookup, readService } from "../../state/catalog/service-rows.ts";
 import { shareWork, joinWork } from "../../lib/async/shared-work.ts";
 import { cachedWork } from "../../state/store/cached-work.ts";
 import { withStableIndex } from "../steady-read.ts";
-import { filterRows, derivedFilter, type RowFilter } from "../../acl/visible.ts";
+import { filterRows, type MayRead, type RowFilter } from "../../acl/visible.ts";
 import { mayReadNode } from "./visible-rows.ts";
 import { nodeKey, serviceNodeKey } from "../../wire/rpc/patches/row-keys.ts";
 
@@ -94,6 +94,7 @@ const nodes = endpoint({
     const visible = await caller.job.run(
       aclFilter.rows(value, {
         may: mayReadNode,
+        checks: nodeRead,
         list,
         filter,
         unselected: request.NodeMetaFilters === null ? undefined : () => read(caller.scope, null),
@@ -131,18 +132,16 @@ const services = endpoint({
     const reader = { server, caller, extent: "content and indexes" } as const;
 
     const isSelecting = Object.keys(wanted ?? {}).length > 0;
-    if (filter !== undefined || (isSelecting && !caller.authorizer.isUnlimited)) {
+    if (filter !== undefined || (isSelecting && !aclFilter.mayReadAll(serviceNodeRead))) {
       const { value, meta } = await blockingRead(reader, request, (scope) => ({
         index: index(scope),
         value: deferInstances(scope),
       }));
-      const matches = metaMatcher(wanted);
-      const passes = (row: ServiceNode): boolean => matches(row.NodeMeta) && (filter?.(row) ?? true);
-      const Services = await caller.job.run(tagsByName(value, aclFilter, derivedFilter(filter, passes)));
+      const Services = await caller.job.run(tagsByName(value, aclFilter, { wanted, filter }));
       return { Services, ...aclFilter.markFiltered(meta) };
     }
 
-    using list = server.checkedLists.follow<string>(caller, `services ${request.PeerName}`, String);
+    using list = server.checkedLists.follow<string>(caller, `services ${JSON.stringify(wanted)}`, String);
     const { value, meta } = await blockingRead(reader, request, (scope) =>
       withIndex(
         index(scope),
@@ -150,28 +149,34 @@ const services = endpoint({
       ),
     );
 
-    const Services = await caller.job.run(
-      aclFilter.map(value, {
-        may: (authorizer, name) => permits(authorizer, serviceRead, name),
-        list,
-      }),
-    );
+    const Services = await caller.job.run(aclFilter.map(value, { may: mayReadService, list }));
     return { Services, ...aclFilter.markFiltered(meta) };
   },
 });
 
-/** Reduces an instance on an unreadable node to its name and tags, which the list of services shows anyway. */
-function visibleInstances(aclFilter: AclFilter, instances: readonly Instance[]): readonly ServiceNode[] {
-  return instances
-    .filter(({ row }) =>
-      aclFilter.keeps(row.Service, (authorizer, name) => permits(authorizer, serviceRead, name)),
-    )
-    .map(({ node, row }) =>
-      !aclFilter.keeps(node, mayReadNode)
-        ? ServiceNode.make({ ServiceName: row.Service, ServiceTags: row.Tags })
-        : toServiceNode({ node, row }),
-    );
+/**
+ * Reduces an instance on an unreadable node to its name and tags, which the list of services shows anyway. Checks all
+ * instances before it tests their metadata, so that `ResultsFilteredByACLs` does not depend on that.
+ */
+function visibleInstances(
+  aclFilter: AclFilter,
+  instances: readonly Instance[],
+  matches: ReturnType<typeof metaMatcher>,
+): readonly ServiceNode[] {
+  const visible: ServiceNode[] = [];
+  for (const instance of instances) {
+    const { node, row } = instance;
+    if (!aclFilter.keeps(row.Service, mayReadService)) continue;
+    if (aclFilter.keeps(node, mayReadNode)) {
+      if (matches(node.Meta)) visible.push(toServiceNode(instance));
+    } else if (matches(null)) {
+      visible.push(ServiceNode.make({ ServiceName: row.Service, ServiceTags: row.Tags }));
+    }
+  }
+  return visible;
 }
+
+const mayReadService: MayRead<string> = (authorizer, name) => permits(authorizer, serviceRead, name);
 
 function addTags(found: Map<string, Set<string>>, rows: readonly ServiceNode[]): void {
   for (const { ServiceName, ServiceTags } of rows) {
@@ -183,14 +188,15 @@ function addTags(found: Map<string, Set<string>>, rows: readonly ServiceNode[]):
 function* tagsByName(
   instances: ReturnType<typeof deferInstances>,
   aclFilter: AclFilter,
-  filter: RowFilter<ServiceNode>,
+  { wanted, filter }: { readonly wanted: MetaFilters; readonly filter: RowFilter<ServiceNode> },
 ): SlicedWork<Readonly<Record<string, readonly string[]>>> {
   aclFilter.pinPermissions();
+  const matches = metaMatcher(wanted);
   const found = new Map<string, Set<string>>();
   const rows = yield* instances.rows;
   for (let at = 0; at < rows.length; at += stepsPerYield) {
     if (at > 0) yield;
-    const visible = visibleInstances(aclFilter, instances.join(rows.slice(at, at + stepsPerYield)));
+    const visible = visibleInstances(aclFilter, instances.join(rows.slice(at, at + stepsPerYield)), matches);
     addTags(found, yield* filterRows(visible, filter));
   }
   const services = Object.create(null) as Record<string, readonly string[]>;
@@ -233,6 +239,7 @@ const serviceNodes = endpoint({
     const visible = await caller.job.run(
       aclFilter.rows(rowsOf(value), {
         may: (authorizer, row) => permits(authorizer, serviceNodeRead, row),
+        checks: serviceNodeRead,
         list,
         filter,
         unselected: unfiltered && (() => rowsOf(nodesOfService(caller.scope, unfiltered).value)),

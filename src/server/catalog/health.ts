@@ -38,7 +38,7 @@ import { healthHistoryEndpoint } from "./health-history.ts";
 import { collectNodeChecks, nodesIndex, checksIndex } from "../../state/catalog/tables.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { permits } from "../../acl/declared-checks.ts";
-import { serviceRead } from "../../wire/acl/row-checks.ts";
+import { checkRead, instanceRead, serviceRead } from "../../wire/acl/row-checks.ts";
 import { serviceHealth, type Joined, type Selection } from "./service-health.ts";
 import {
   mapSliced,
@@ -154,7 +154,13 @@ class InstancesQuery implements WaitingRead<Found, Instances> {
     const aclFilter = new AclFilter(caller, peerOfInstances(request));
     const widest = request.Ingress ? undefined : withoutSelectors(request);
     const unselected = widest && (() => nodesOf(healthOfService(caller.scope, widest).value));
-    const selection = { may: mayReadInstance, list: this.#list, filter: this.#filter, unselected };
+    const selection = {
+      may: mayReadInstance,
+      checks: instanceRead,
+      list: this.#list,
+      filter: this.#filter,
+      unselected,
+    };
     const visible = caller.job.run(aclFilter.rows(nodesOf(value), selection));
     return visible instanceof Promise
       ? visible.then((rows) => this.#replyWith(rows, value, aclFilter.markFiltered(meta)))
@@ -295,6 +301,7 @@ async function readChecks(
   const visible = await caller.job.run(
     aclFilter.rows(value, {
       may: mayReadCheck,
+      checks: checkRead,
       list,
       filter,
       unselected,

@@ -50,8 +50,11 @@ const idPrefixMin = 2;
 
 /** Returns the test for a node's metadata. */
 export function metaMatcher(wanted: MetaFilters): (meta: Node["Meta"] | undefined) => boolean {
-  const pairs = Object.entries(wanted ?? {});
-  return (meta) => pairs.every(([key, value]) => meta?.[key] === value);
+  const keys = Object.keys(wanted ?? {});
+  return (meta) => {
+    for (const key of keys) if (meta?.[key] !== wanted?.[key]) return false;
+    return true;
+  };
 }
 
 /** Like `metaMatcher`, by folded node name, for the present nodes. Depends on the nodes only if there is a filter. */
@@ -77,18 +80,21 @@ export function walkNodesBelow(scope: Scope, domain: string): Iterable<Node> {
 /** Maps every service name to the union of its instances' tags, as they are at the call. */
 export function collectServices(scope: Scope, wanted: MetaFilters): SlicedWork<ServiceTags> {
   const source = wanted === null ? scope.coveredBy(catalogTopics.serviceNames) : scope;
-  return collectTags(services.walk(source), nodeMatcher(scope, wanted));
+  return collectTags(services.walk(source), wanted === null ? undefined : collectNodes(scope, wanted));
 }
 
 function* collectTags(
   rows: Iterable<ServiceRow>,
-  isOnNode: (node: string) => boolean,
+  onNodes: SlicedWork<Node[]> | undefined,
 ): SlicedWork<ServiceTags> {
+  const hosts = onNodes && new Set<string>();
+  if (onNodes !== undefined) yield* forEachSliced(yield* onNodes, ({ Node }) => hosts?.add(foldName(Node)));
+
   const tagsByName = new Map<string, Set<string>>();
   let count = 0;
   for (const { node, row: service } of rows) {
     if ((count += 1) % stepsPerYield === 0) yield;
-    if (!isOnNode(node)) continue;
+    if (hosts?.has(node) === false) continue;
     let tags = tagsByName.get(service.Service);
     if (tags === undefined) tagsByName.set(service.Service, (tags = new Set()));
     for (const tag of service.Tags ?? []) tags.add(tag);
