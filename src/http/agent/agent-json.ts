@@ -1,7 +1,7 @@
 /** JSON of services and checks for the agent endpoints, which differs from the catalog's. */
 import type { AgentServiceHealth } from "../../wire/api/responses.ts";
 import { ApiHealthCheck } from "../../wire/definitions/agent-check.ts";
-import { AgentService } from "../../wire/definitions/agent-service.ts";
+import type { AgentService } from "../../wire/definitions/agent-service.ts";
 import { contentHash, type HashVersion } from "../../wire/definitions/content-hash.ts";
 import type { ConnectProxyConfig } from "../../wire/definitions/proxy.ts";
 import type { NodeService } from "../../wire/definitions/service.ts";
@@ -9,21 +9,35 @@ import type { HealthCheck } from "../../wire/structs/catalog.ts";
 import type { Infer } from "../../wire/schema/codec.ts";
 import { proxyKinds } from "../../domain/well-known-names.ts";
 
-/** The agent's view of a service, without its hash. */
-export function toAgentService(service: NodeService, datacenter: string): AgentService {
-  const { Weights: weights, Proxy, Connect, CreateIndex: _made, ModifyIndex: _changed, ...rest } = service;
-  return AgentService.make({
-    ...rest,
+/** The agent's view of a service, without its hash. A literal, since spreads would cost more than its rendering. */
+export function toAgentService(service: NodeService, datacenter: string, syncError = ""): AgentService {
+  const { Weights: weights } = service;
+  return {
+    Kind: service.Kind,
+    ID: service.ID,
+    Service: service.Service,
     Tags: service.Tags ?? [],
     Meta: service.Meta ?? {},
-    Weights:
-      weights === null
-        ? { Passing: 1, Warning: 1 }
-        : { Passing: Math.max(1, weights.Passing), Warning: weights.Warning },
+    Port: service.Port,
+    Ports: service.Ports,
+    Address: service.Address,
+    SocketPath: service.SocketPath,
+    TaggedAddresses: service.TaggedAddresses,
+    Weights: { Passing: Math.max(1, weights?.Passing ?? 1), Warning: weights?.Warning ?? 1 },
+    EnableTagOverride: service.EnableTagOverride,
+    CreateIndex: 0,
+    ModifyIndex: 0,
+    ContentHash: "",
+    Proxy: proxyKinds.has(service.Kind) ? shownProxy(service.Proxy) : null,
+    Connect: service.Connect.Native ? { Native: true } : null,
+    PeerName: service.PeerName,
+    AI: service.AI,
+    Namespace: service.Namespace ?? "",
+    Partition: "",
     Datacenter: datacenter,
-    Proxy: proxyKinds.has(service.Kind) ? shownProxy(Proxy) : null,
-    Connect: Connect.Native ? { Native: true } : null,
-  });
+    Locality: service.Locality,
+    SyncError: syncError,
+  };
 }
 
 /** Agent endpoints do not reveal which upstreams came from central configuration. */

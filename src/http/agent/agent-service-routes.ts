@@ -50,10 +50,9 @@ async function listServices(
   const tenant = await agentTenant(agent, request);
   const all = (
     isStranger(tenant.authorizer, tenant.namespace) ? [] : agent.state.servicesIn(tenant.namespace)
-  ).map((service) => ({
-    ...toAgentService(shownRow(request, service), datacenter),
-    SyncError: agent.state.syncErrorOf(localServiceId(service)),
-  }));
+  ).map((service) =>
+    toAgentService(shownRow(request, service), datacenter, agent.state.syncErrorOf(localServiceId(service))),
+  );
   const { rows, headers } = await matchingRows(request, tenant.authorizer, {
     all,
     filter: await filterOf(request, compile, { kind: "service", authorizer: tenant.authorizer }),
