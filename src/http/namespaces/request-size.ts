@@ -98,14 +98,21 @@ const ascii = { quote: 0x22, comma: 0x2c, bracket: 0x5b, backslash: 0x5c, brace:
 /** Counts the commas and opening brackets outside of strings, since one of them precedes each value. */
 function countJsonValues(body: Uint8Array): number {
   let count = 0;
-  let isInString = false;
   for (let at = 0; at < body.length; at += 1) {
     const byte = body[at];
     if (byte === ascii.backslash) at += 1;
-    else if (byte === ascii.quote) isInString = !isInString;
-    else if (!isInString && (byte === ascii.comma || byte === ascii.bracket || byte === ascii.brace)) {
-      count += 1;
-    }
+    else if (byte === ascii.quote) at = closingQuoteAt(body, at);
+    else if (byte === ascii.comma || byte === ascii.bracket || byte === ascii.brace) count += 1;
   }
   return count;
+}
+
+/** Finds the next quote that follows an even number of backslashes, or else the end of the body. */
+function closingQuoteAt(body: Uint8Array, opening: number): number {
+  for (let at = body.indexOf(ascii.quote, opening + 1); at >= 0; at = body.indexOf(ascii.quote, at + 1)) {
+    let escapes = 0;
+    while (body[at - escapes - 1] === ascii.backslash) escapes += 1;
+    if (escapes % 2 === 0) return at;
+  }
+  return body.length;
 }

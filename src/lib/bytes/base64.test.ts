@@ -1,7 +1,8 @@
 import { expect, test } from "bun:test";
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
-import { fromBase64 } from "./base64.ts";
+import { DecodeError } from "../errors.ts";
+import { fromBase64, isBase64 } from "./base64.ts";
 
 /** Error offsets recorded from Go's encoding/base64. */
 test.each([
@@ -40,7 +41,22 @@ test.each([
   expect(fromBase64(text)).toEqual(new TextEncoder().encode(plain));
 });
 
-test("decodes what Buffer encodes, at every length around the limit of the short path", () => {
+test("accepts exactly the strict syntax, although the runtime skips white space", () => {
+  const extend = (texts: string[]): string[] =>
+    texts.flatMap((text) => ["R", "=", " ", "\n"].map((c) => text + c));
+  const all = [["", "abcd", "\t", "\f"]];
+  for (let length = 0; length < 6; length += 1) all.push(extend(all[length] ?? []));
+  const isAccepted = (text: string): boolean => {
+    try {
+      return fromBase64(text) instanceof Uint8Array;
+    } catch (error) {
+      return !(error instanceof DecodeError);
+    }
+  };
+  expect(all.flat().filter((text) => isAccepted(text) !== isBase64(text.replaceAll("\n", "")))).toEqual([]);
+});
+
+test("decodes what Buffer encodes", () => {
   for (let length = 0; length < 120; length += 1) {
     const bytes = Uint8Array.from({ length }, (_, at) => at * 83 + length * 29);
     expect(fromBase64(Buffer.from(bytes).toString("base64"))).toEqual(bytes);
