@@ -31,6 +31,11 @@ export class HttpClient implements Disposable {
     return this.#send(path, { method: "GET", signal });
   }
 
+  /** Rejects unless the response has this status. */
+  getError(path: string, status: number): Promise<Reply> {
+    return this.#send(path, { method: "GET", status });
+  }
+
   /** Sends `value` as JSON. Rejects unless the status is 200. */
   put(path: string, value?: unknown): Promise<Reply> {
     return this.#send(path, { method: "PUT" }, JSON.stringify(value));
@@ -78,7 +83,7 @@ export class HttpClient implements Disposable {
 
   #send(
     path: string,
-    options: { method: string; signal?: AbortSignal | undefined },
+    { status = 200, ...options }: { method: string; status?: number; signal?: AbortSignal | undefined },
     body?: string | Uint8Array,
   ): Promise<Reply> {
     return new Promise((resolve, reject) => {
@@ -90,7 +95,7 @@ export class HttpClient implements Disposable {
           response.on("data", (chunk: Buffer) => chunks.push(chunk)).on("error", reject);
           response.on("end", () => {
             const reply = { index: String(response.headers["x-consul-index"]), body: Buffer.concat(chunks) };
-            if (response.statusCode === 200) resolve(reply);
+            if (response.statusCode === status) resolve(reply);
             else reject(new Error(`${path}: ${response.statusCode} ${reply.body.toString().slice(0, 200)}`));
           });
         },

@@ -20,10 +20,14 @@ export const hostOf = (at: number): { readonly Node: string; readonly Address: s
   Address: `198.18.${at >> 8}.${at & 255}`,
 });
 
+/** Returns a host as transactions take it. Half of the hosts are in each rack. */
+export const hostWithRack = (at: number): object => ({ ...hostOf(at), Meta: { rack: `r${at % 2}` } });
+
 export class Datacenter implements AsyncDisposable {
   readonly #program: string;
   readonly #hasUnauditedClient: boolean;
   readonly #cluster = new Cluster();
+  readonly #created = new Map<unknown, Promise<unknown>>();
   #idleCores = 0;
   #largeCatalog: Promise<void> | undefined;
 
@@ -45,6 +49,10 @@ export class Datacenter implements AsyncDisposable {
     return this.client.http.withToken(appToken);
   }
 
+  get caFile(): string {
+    return this.#cluster.certificate("client").ca_file;
+  }
+
   /** Registers ten instances of `web`, and measures the idle cost. */
   async start(): Promise<void> {
     await this.#cluster.start({
@@ -54,8 +62,11 @@ export class Datacenter implements AsyncDisposable {
       isSecured: true,
       hasUnauditedClient: this.#hasUnauditedClient,
       config: { log_level: "info", connect: { enabled: true, ca_config: { csr_max_per_second: 0 } } },
-      // Consul with TLS opens the plaintext port only beside the other.
-      clientConfig: { ports: { grpc: ports.grpc, grpc_tls: ports.grpc + 1 } },
+      clientConfig: {
+        // Consul with TLS opens the plaintext gRPC port only beside the other.
+        ports: { https: ports.https, grpc: ports.grpc, grpc_tls: ports.grpc + 1 },
+        tls: { https: { ...this.#cluster.certificate("client"), verify_incoming: false } },
+      },
     });
     await this.server.http.put("/v1/acl/policy", { Name: "app", Rules: appRules });
     await this.server.http.put("/v1/acl/token", { SecretID: appToken, Policies: [{ Name: "app" }] });
@@ -78,6 +89,11 @@ export class Datacenter implements AsyncDisposable {
     ));
   }
 
+  /** Creates data that several rows share. Later calls with the same function return the first result. */
+  once<T>(create: (datacenter: Datacenter) => Promise<T>): Promise<T> {
+    return this.#created.getOrInsertComputed(create, () => create(this)) as Promise<T>;
+  }
+
   /** Returns the CPU time of all threads of both agents during `work`, less their idle cost. */
   async cpuSecondsOf(work: () => Promise<void>): Promise<number> {
     const cpuMs = totalCpuMeter([this.server.agent.pid, this.client.agent.pid]);
@@ -93,7 +109,7 @@ export class Datacenter implements AsyncDisposable {
   async #register(host: number, services: readonly string[]): Promise<void> {
     const { Node } = hostOf(host);
     await this.server.http.put("/v1/txn", [
-      { Node: { Verb: "set", Node: hostOf(host) } },
+      { Node: { Verb: "set", Node: hostWithRack(host) } },
       ...services.flatMap((ID) => [
         { Service: { Verb: "set", Node, Service: { ID, Service: ID, Port: 8080, Tags: ["blue"] } } },
         { Check: { Verb: "set", Check: { Node, CheckID: ID, Name: ID, ServiceID: ID, Status: "passing" } } },

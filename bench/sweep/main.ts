@@ -14,7 +14,8 @@ import { forEachConcurrently } from "../support/http-client.ts";
 import { columnNames, renderTablesAbreast, roundOptions, takeTurns, type Figure } from "../support/rounds.ts";
 import { median } from "../support/table.ts";
 import { Datacenter } from "./datacenter.ts";
-import { clientCount, rows, type Row } from "./rows.ts";
+import { clientCount, type Row } from "./row.ts";
+import { rows } from "./rows.ts";
 
 const { values: options } = parseArgs({
   options: {
