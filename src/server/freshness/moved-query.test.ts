@@ -5,7 +5,7 @@ import { kvsGet } from "../../wire/rpc/methods.ts";
 import type { Caller, RootContext } from "../context.ts";
 import type { RoutedCall } from "../routing.ts";
 import { QueryMovedError } from "../waiting-queries.ts";
-import { restOfCall, untilRestore } from "./moved-query.ts";
+import { QueryWait, untilRestore } from "./moved-query.ts";
 
 const timeout = new RpcTimeoutError("i/o deadline reached");
 
@@ -23,7 +23,8 @@ test.each([
     } as unknown as RootContext;
     const call = { method: kvsGet, request: { MinQueryIndex: 5 } } as unknown as RoutedCall;
 
-    const rest = restOfCall(server, call, { spentMs, hasMoved: true, epoch: 1 });
+    const nowMs = server.clock.monotonicMs();
+    const rest = new QueryWait(server, { ...call, sinceMs: nowMs - spentMs, epoch: 1 }).callAt(nowMs);
     const sent = untilRestore({ server, caller: {} as Caller }, rest, () => Promise.reject(error));
     expect(await sent.catch((cause: unknown) => cause instanceof QueryMovedError)).toBe(moves);
   },

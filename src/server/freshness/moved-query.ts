@@ -11,25 +11,44 @@ import type { Caller, RootContext } from "../context.ts";
 import type { CommonRequest, RoutedCall } from "../routing.ts";
 import { QueryMovedError } from "../waiting-queries.ts";
 
-interface Progress {
-  readonly spentMs: number;
-  readonly hasMoved: boolean;
-  /** The epoch of this server's state at the call's arrival. */
-  readonly epoch: number;
-}
+/** Tracks the wait of a blocking query across its attempts. Other calls have none, and pass unchanged. */
+export class QueryWait {
+  /** Set once the query has lost the server at which it waited, which may be this one. */
+  hasMoved: boolean;
+  readonly #context: RootContext;
+  /** Has the epoch of this server's state at its arrival. */
+  readonly #call: RoutedCall & { readonly epoch: number };
+  #sinceMs: number | undefined;
 
-/** Returns the call for a further attempt, with the rest of its wait. A restore leaves a moved query none. */
-export function restOfCall(
-  { clock, store, settings }: RootContext,
-  call: RoutedCall,
-  { spentMs, hasMoved, epoch }: Progress,
-): RoutedCall {
-  const rest = { ...call, request: withWaitSpent(call.request, spentMs, settings) };
-  if (!hasMoved || call.method.kind !== "read") return rest;
-  if (store.changes.epoch === epoch) return { ...rest, movedEpoch: epoch };
+  constructor(context: RootContext, call: RoutedCall & { readonly epoch: number }) {
+    this.#context = context;
+    this.#call = call;
+    this.#sinceMs = call.sinceMs;
+    this.hasMoved = call.sinceMs !== undefined;
+  }
 
-  const waitEndMs = clock.monotonicMs() - spentMs + queryWaitMs(call.request as CommonRequest, settings);
-  return { ...call, request: withWaitSpent(call.request, Infinity, settings), waitEndMs };
+  /** Returns the call for an attempt, with the rest of its wait. A restore leaves a moved query none. */
+  callAt(nowMs: number): RoutedCall {
+    const { store, settings } = this.#context;
+    const call = this.#call;
+    const sinceMs = this.#sinceMs;
+    this.#sinceMs ??= nowMs;
+    if (sinceMs === undefined) return call;
+
+    const rest = { ...call, request: withWaitSpent(call.request, nowMs - sinceMs, settings) };
+    if (!this.hasMoved || call.method.kind !== "read") return rest;
+    if (store.changes.epoch === call.epoch) return { ...rest, movedEpoch: call.epoch };
+    return { ...call, request: withWaitSpent(call.request, Infinity, settings), waitEndMs: this.#endMs() };
+  }
+
+  /** Returns `undefined` unless the query has moved. */
+  movedLeftMs(nowMs: number): number | undefined {
+    return this.hasMoved ? this.#endMs() - nowMs : undefined;
+  }
+
+  #endMs(): number {
+    return (this.#sinceMs ?? 0) + queryWaitMs(this.#call.request as CommonRequest, this.#context.settings);
+  }
 }
 
 interface Forwarding {
