@@ -23,7 +23,14 @@ import {
   RpcConnectionError,
   wasInFlight,
 } from "../wire/rpc/error-text.ts";
-import { isIdempotent, type Rpc, RpcError, type RpcMethod, needsLeader } from "../wire/rpc/method.ts";
+import {
+  isIdempotent,
+  type Rpc,
+  RpcError,
+  type RpcMethod,
+  needsLeader,
+  type TargetedCall,
+} from "../wire/rpc/method.ts";
 import type { Dependency, RetainedReply } from "../wire/rpc/dependency.ts";
 import { onlyWhile } from "../wire/rpc/retained.ts";
 import { isBlocking, queryWaitMs, withWaitSpent } from "../domain/wait-spent.ts";
@@ -93,7 +100,8 @@ const pollMsPerNode = 10;
 
 interface ClientCall<Q, R> extends Pick<PoolCall<Q, R>, "method" | "request" | "signal"> {
   readonly onDependency?: (dependency: Dependency, server: RpcServer) => void;
-  readonly position?: WritePosition | undefined;
+  position?: WritePosition | undefined;
+  targets?: TargetedCall["targets"];
 }
 
 /** The state of a call after its first failure. */
@@ -174,9 +182,9 @@ export class ClientRpc implements Rpc {
     metrics.count("client.rpc");
 
     const { job } = method;
-    const position = job && this.#writes.issuePosition({ method, request }, job);
-    const call = { method, request, signal, position };
-    if (position !== undefined && this.#writes.mayHold(method, request)) {
+    const call: ClientCall<Q, R> = { method, request, signal, position: undefined, targets: undefined };
+    call.position = job && this.#writes.issuePosition(call, job);
+    if (call.position !== undefined && this.#writes.mayHold(call)) {
       return this.#inOrder(call, { send: () => traceRemote(job?.trace, call, this.#send(call, "any")) });
     }
 
