@@ -413,13 +413,16 @@ function dropOldest<T>(series: Map<string, T>): void {
 }
 
 function sorted<T>(map: ReadonlyMap<string, T>): readonly T[] {
-  return [...map].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, value]) => value);
+  // The runtime sorts strings several times faster without a comparator.
+  return [...map.keys()].sort().map((key) => map.get(key) as T);
 }
 
 /** Converts labels to an object sorted by name. */
 function labelsOf(labels: readonly MetricLabel[]): Readonly<Record<string, string>> {
-  const byName = labels.toSorted((a, b) => (a.name < b.name ? -1 : 1));
-  return Object.fromEntries(byName.map(({ name, value }) => [name, value]));
+  const byName = labels.length < 2 ? labels : labels.toSorted((a, b) => (a.name < b.name ? -1 : 1));
+  const shown: Record<string, string> = {};
+  for (const { name, value } of byName) shown[name] = value;
+  return shown;
 }
 
 function sampleJson({
