@@ -374,6 +374,11 @@ export class MsgpackReader {
       this.#at += size;
       return 0;
     }
+    // UUIDs and hashes have this form.
+    if (this.takeByte(0xda)) {
+      this.#need(this.#uint16());
+      return 0;
+    }
 
     switch (this.peek()) {
       case "nil":

@@ -39,9 +39,9 @@ export const kindOfTag: readonly (MsgpackKind | undefined)[] = [
   "map",
 ];
 
-/** Returns the size of a short string or an unsigned number by its first byte, and 0 for any other value. */
+/** Returns the size of nil, a boolean, a short string or an unsigned number by its first byte, and otherwise 0. */
 export function sizeOfTag(tag: number): number {
   if (tag >= 0xa0 && tag <= 0xbf) return 1 + (tag & 0x1f);
   if (tag >= 0xcc && tag <= 0xcf) return 1 + (1 << (tag - 0xcc));
-  return tag <= 0x7f ? 1 : 0;
+  return tag <= 0x7f || tag === 0xc0 || tag === 0xc2 || tag === 0xc3 ? 1 : 0;
 }

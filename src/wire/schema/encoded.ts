@@ -39,7 +39,8 @@ export class Encoded<T> {
 
   /** Scans the fields before this one, so a loop should not call it on a large struct. */
   get<K extends Name<T>>(name: K): T[K] {
-    return this.#field(name).codec.decode(this.#find(name) ?? new MsgpackReader(nil)) as T[K];
+    const { codec, wire } = this.#field(name);
+    return codec.decode(this.#find(name, wire ?? name) ?? new MsgpackReader(nil)) as T[K];
   }
 
   /** Reports whether the field was written, even as nil. */
@@ -95,8 +96,7 @@ export class Encoded<T> {
     return this.#field(name).wire ?? name;
   }
 
-  #find(name: string): MsgpackReader | undefined {
-    const wanted = this.#wireName(name);
+  #find(name: string, wanted = this.#wireName(name)): MsgpackReader | undefined {
     const reader = new MsgpackReader(this.bytes);
     for (let left = reader.mapHeader() ?? 0; left > 0; left -= 1) {
       if (reader.matchesText(wanted)) return reader;

@@ -94,8 +94,12 @@ function instantOf(ms: number): Instant {
 }
 
 function instantOfExact(value: bigint): Instant {
-  const nanoseconds = ((value % secondNs) + secondNs) % secondNs;
-  return { seconds: Number((value - nanoseconds) / secondNs), nanoseconds: Number(nanoseconds) };
+  const seconds = Number(value / secondNs);
+  const nanoseconds = Number(value % secondNs);
+  // The division rounds toward zero.
+  return nanoseconds < 0
+    ? { seconds: seconds - 1, nanoseconds: nanoseconds + 1e9 }
+    : { seconds, nanoseconds };
 }
 
 function writeInstant(writer: MsgpackWriter, instant: Instant | null): void {
@@ -135,6 +139,9 @@ function readInstant(reader: MsgpackReader): Instant | null {
 function rfc3339({ seconds, nanoseconds }: Instant): string {
   // oxlint-disable-next-line no-restricted-globals -- formats the number, not the present.
   const text = new Date(seconds * 1000).toISOString();
-  const digits = String(nanoseconds).padStart(9, "0").replace(/0+$/, "");
-  return `${text.slice(0, 19)}${digits === "" ? "" : `.${digits}`}Z`;
+  if (nanoseconds === 0) return `${text.slice(0, 19)}Z`;
+  // The leading 1 keeps the zeros after it.
+  let digits = 1_000_000_000 + nanoseconds;
+  while (digits % 10 === 0) digits /= 10;
+  return `${text.slice(0, 19)}.${String(digits).slice(1)}Z`;
 }
