@@ -24,19 +24,18 @@ export type HclToken =
 
 type Punctuation = "LBRACK" | "RBRACK" | "LBRACE" | "RBRACE" | "COMMA" | "ASSIGN" | "PERIOD" | "ADD" | "SUB";
 
-const punctuation: Readonly<Record<string, Punctuation>> = {
-  "[": "LBRACK",
-  "]": "RBRACK",
-  "{": "LBRACE",
-  "}": "RBRACE",
-  ",": "COMMA",
-  "=": "ASSIGN",
-  ".": "PERIOD",
-  "+": "ADD",
-  "-": "SUB",
-};
+const punctuation: ReadonlyMap<string, Punctuation> = new Map([
+  ["[", "LBRACK"],
+  ["]", "RBRACK"],
+  ["{", "LBRACE"],
+  ["}", "RBRACE"],
+  [",", "COMMA"],
+  ["=", "ASSIGN"],
+  [".", "PERIOD"],
+  ["+", "ADD"],
+  ["-", "SUB"],
+]);
 
-const spaces = /[ \t\r\n]*/uy;
 const identifier = /[\p{L}_][\p{L}\p{Nd}_.-]*/uy;
 const floating = /-?(?:\d+\.\d*(?:[eE][+-]?\d*)?|\d+[eE][+-]?\d*)|\.\d+(?:[eE][+-]?\d*)?/uy;
 const integer = /-?(?:0[xX][\da-fA-F]*|\d+)/uy;
@@ -62,6 +61,10 @@ export class HclLexer {
     if (char === '"') return this.#string(at);
     if (char === "<") return this.#heredoc(at);
 
+    const kind = punctuation.get(char);
+    // A period or a minus sign may begin a number.
+    if (kind !== undefined && kind !== "PERIOD" && kind !== "SUB") return this.#punctuation(kind, char);
+
     const word = this.#match(identifier);
     if (word === "true" || word === "false") return { kind: "BOOL", at, text: word, value: word === "true" };
     if (word !== undefined) return { kind: "IDENT", at, text: word, value: word };
@@ -71,7 +74,6 @@ export class HclLexer {
     const integral = this.#match(integer);
     if (integral !== undefined) return this.#number(at, integral, "NUMBER");
 
-    const kind = Object.hasOwn(punctuation, char) ? punctuation[char] : undefined;
     if (char === "\0") this.fail(at, "unexpected null character (0x00)");
     if (kind === undefined) {
       this.fail(
@@ -79,8 +81,12 @@ export class HclLexer {
         `illegal char ${describeCharacter(String.fromCodePoint(this.#text.codePointAt(at) ?? 0))}`,
       );
     }
+    return this.#punctuation(kind, char);
+  }
+
+  #punctuation(kind: Punctuation, text: string): HclToken {
     this.#at += 1;
-    return { kind, at, text: char };
+    return { kind, at: this.#at - 1, text };
   }
 
   /** Throws for the token at an offset. */
@@ -95,28 +101,29 @@ export class HclLexer {
   }
 
   #match(pattern: RegExp): string | undefined {
-    pattern.lastIndex = this.#at;
-    const found = pattern.exec(this.#text)?.[0];
-    if (found === undefined || found === "") return undefined;
-    this.#at += found.length;
-    return found;
+    const start = this.#at;
+    pattern.lastIndex = start;
+    if (!pattern.test(this.#text)) return undefined;
+    this.#at = pattern.lastIndex;
+    return this.#text.slice(start, this.#at);
   }
 
   #skip(): void {
     for (;;) {
-      this.#match(spaces);
-      const two = this.#text.slice(this.#at, this.#at + 2);
-      if (two.startsWith("#") || two === "//") {
+      const char = this.#text[this.#at];
+      if (char === " " || char === "\n" || char === "\t" || char === "\r") {
+        this.#at += 1;
+      } else if (char !== "#" && char !== "/") {
+        return;
+      } else if (char === "#" || this.#text[this.#at + 1] === "/") {
         const end = this.#text.indexOf("\n", this.#at);
         this.#at = end < 0 ? this.#text.length : end;
-      } else if (two === "/*") {
+      } else if (this.#text[this.#at + 1] === "*") {
         const end = this.#text.indexOf("*/", this.#at + 2);
         if (end < 0) this.fail(this.#text.length, "comment not terminated");
         this.#at = end + 2;
-      } else if (two.startsWith("/")) {
-        this.fail(this.#at, "expected '/' for comment");
       } else {
-        return;
+        this.fail(this.#at, "expected '/' for comment");
       }
     }
   }
