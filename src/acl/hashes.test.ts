@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { blake2b } from "@noble/hashes/blake2.js";
 import { AclPolicy, AclRole, AclToken } from "../wire/structs/acl.ts";
 import { policyHash, roleHash, tokenHash } from "./hashes.ts";
 import { builtInPolicies } from "./rules/built-in.ts";
@@ -36,3 +37,12 @@ test("roles have the hash that Consul gives them", () => {
   const role = AclRole.make({ Name: "hr", Description: "d", Policies, ServiceIdentities, NodeIdentities });
   expect(text(roleHash(role))).toBe("/gIMGUx5vnJVmTF8+an9GdJC/8mxEw0HlshMolDBpEE=");
 });
+
+test.each([0, 127, 128, 129, 256, 10_000])(
+  "the hash of %d characters is the same on Bun and Node",
+  (length) => {
+    const Rules = "é\ud800x".repeat(length).slice(0, length);
+    const portable = blake2b(new TextEncoder().encode(Rules), { dkLen: 32 });
+    expect(policyHash(AclPolicy.make({ Rules }))).toEqual(portable);
+  },
+);

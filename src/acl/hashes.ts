@@ -4,7 +4,10 @@
  * ACL replication compares them, so they must equal Consul's. Source: the `SetHash` functions in Consul's
  * structs/acl.go.
  */
+import { hash } from "node:crypto"; // arch-ignore: a hash is a pure function
 import { blake2b } from "@noble/hashes/blake2.js";
+import { unlessThrown } from "../lib/errors.ts";
+import { once } from "../lib/once.ts";
 import type {
   AclLink,
   AclNodeIdentity,
@@ -17,8 +20,13 @@ import type {
 const hashBytes = 32;
 const utf8 = new TextEncoder();
 
+const nativeHash = (bytes: Uint8Array): Uint8Array => new Uint8Array(hash("blake2b256", bytes, "buffer"));
+/** Bun has BLAKE2b of this length, but does not list it. Node lacks it. */
+const hasNativeHash = once(() => unlessThrown(Error, () => nativeHash(new Uint8Array())) !== undefined);
+
 function hashOf(texts: readonly string[]): Uint8Array {
-  return blake2b(utf8.encode(texts.join("")), { dkLen: hashBytes });
+  const bytes = utf8.encode(texts.join(""));
+  return hasNativeHash() ? nativeHash(bytes) : blake2b(bytes, { dkLen: hashBytes });
 }
 
 interface Identities {
