@@ -1,6 +1,7 @@
 /** Renders the changes of a policy's rules for the timeline. Comments may hold secrets, and are left out. */
 import { parseStoredRulesSliced, RulesError } from "./parse.ts";
 import { renderRule } from "./render.ts";
+import type { RuleSet } from "./rule-set.ts";
 import { cutGrants, diffGrants, type Grant } from "../../domain/acl-grants.ts";
 import { forEachSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import type { AclPolicyBatchSet } from "../../wire/structs/acl-requests.ts";
@@ -18,25 +19,26 @@ export function stampWithRules(Stamp: TimelineFields["Stamp"], changes: RuleChan
   return { Stamp, RuleChanges: Stamp ? changes : undefined };
 }
 
-/** Returns `undefined` if the text is unchanged. */
+/** Returns `undefined` if the text is unchanged. `parsed` holds the rules of `after`, if the caller has them. */
 export function* ruleChanges(
   before: AclPolicy | undefined,
   after: AclPolicy | undefined,
+  parsed?: RuleSet,
 ): SlicedWork<RuleChanges> {
   if (before?.Rules === after?.Rules) return undefined;
   const old = yield* linesOf(before?.Rules ?? "", before?.HasBlocks === true);
-  const current = yield* linesOf(after?.Rules ?? "", true);
+  const current = yield* linesOf(after?.Rules ?? "", true, parsed);
   const changes = cutGrants(diffGrants(old ?? [], current ?? []));
   const IsCut = changes.IsCut || old === undefined || current === undefined;
   return { ...changes, IsCut, ModifyIndex: before?.ModifyIndex ?? 0 };
 }
 
 /** Returns one line for each rule; `undefined` for a text that does not parse, as in the legacy syntax. */
-function* linesOf(source: string, honorsBlocks: boolean): SlicedWork<Grant[] | undefined> {
+function* linesOf(source: string, honorsBlocks: boolean, parsed?: RuleSet): SlicedWork<Grant[] | undefined> {
   const lines: Grant[] = [];
   const add = (Value: string): number => lines.push({ Kind: "rule", Value, ID: "" });
   try {
-    const { rules, blocks = [] } = yield* parseStoredRulesSliced(source, honorsBlocks);
+    const { rules, blocks = [] } = parsed ?? (yield* parseStoredRulesSliced(source, honorsBlocks));
     yield* forEachSliced(rules, (rule) => add(renderRule(rule)));
     for (const block of blocks) {
       const head = `namespace${block.isPrefix ? "_prefix" : ""} ${JSON.stringify(block.name.slice(0, blockNameLengthMax))}`;
