@@ -60,11 +60,14 @@ export function* tokenAuthorizer(
   const { datacenter, defaultPolicy, keyListPolicy } = settings;
 
   const linked = { policies: [] as string[], roles: [] as string[] };
+  const indexes = new Map<string, number>();
   const tracking: PolicyLookup = {
     defaults: rows.defaults,
     policy: (id) => {
       linked.policies.push(id);
-      return rows.policy(id);
+      const policy = rows.policy(id);
+      if (policy !== undefined) indexes.set(policy.ID, policy.ModifyIndex);
+      return policy;
     },
     role: (id) => {
       linked.roles.push(id);
@@ -76,7 +79,7 @@ export function* tokenAuthorizer(
   const { policies, merged } = yield* cache.compile(sources, namespaceOf(token));
   // The ID of a synthetic policy is derived from its rules.
   const revision = policies
-    .map(({ id, isDefault }) => `${isDefault ? "default " : ""}${id}@${rows.policy(id)?.ModifyIndex ?? 0}`)
+    .map(({ id, isDefault }) => `${isDefault ? "default " : ""}${id}@${indexes.get(id) ?? 0}`)
     .join();
 
   return ruleAuthorizer({

@@ -64,14 +64,17 @@ export const needs: Readonly<Record<Permission, Need>> = Object.fromEntries([
 /** Rules by resource. `mesh` and `peering` fall back to the `operator` rules. */
 type RuleTables = Readonly<Record<Resource, RuleTable>>;
 
+const emptyTable = new RuleTable([]);
+
 function* ruleTables(policies: readonly PolicyRules[]): SlicedWork<RuleTables> {
   const merged = yield* mergeRulesSliced(policies);
-  const operator = merged.get("operator") ?? [];
+  const operator = merged.get("operator");
   const tables: Partial<Record<Resource, RuleTable>> = {};
   for (const resource of resources) {
-    const inherited = resource === "mesh" || resource === "peering" ? operator : [];
-    tables[resource] = new RuleTable(merged.get(resource) ?? inherited);
-    yield;
+    const rules =
+      merged.get(resource) ?? (resource === "mesh" || resource === "peering" ? operator : undefined);
+    tables[resource] = rules === undefined ? emptyTable : new RuleTable(rules);
+    if (rules !== undefined) yield;
   }
   return tables as RuleTables;
 }

@@ -108,8 +108,8 @@ function rankOf({ name, isPrefix }: NamespaceBlock): number {
 }
 
 function flatten(layers: readonly (readonly PolicyRules[])[]): readonly PolicyRules[] {
-  let kept: readonly PolicyRules[] = [];
-  for (const layer of layers) {
+  let kept = layers[0] ?? [];
+  for (const layer of layers.slice(1)) {
     if (layer.length === 0) continue;
     const isCovered = coverageOf(kept);
     kept = kept.concat(

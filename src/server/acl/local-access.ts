@@ -141,7 +141,7 @@ export class LocalAccess implements Access {
     if (token === undefined || "authorizer" in token) return token;
     const watch = new WatchSet();
     const scope = store.recording(watch).in(namespaceOf(token));
-    aclTokens.get(scope, token.AccessorID);
+    aclTokens.table.get(scope, token.AccessorID.toLowerCase());
     const rows = {
       policy: (id: string) => aclPolicies.get(scope, id) ?? aclPolicies.get(scope.cluster, id),
       role: (id: string) => aclRoles.get(scope, id) ?? aclRoles.get(scope.cluster, id),
