@@ -6,7 +6,7 @@
 import type { LinkedRows } from "../../acl/rules-limit.ts";
 import { uuidProblem } from "../../state/store/uuid-index.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
-import { aclPolicies, aclRoles, aclTokens, type AclTable } from "../../state/acl/tables.ts";
+import { aclPolicies, aclRoles, aclTokens, withLinkNames, type AclTable } from "../../state/acl/tables.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
 import type { AclLink, AclRole, AclToken } from "../../wire/structs/acl.ts";
 import type { Scope } from "../../state/store/scope.ts";
@@ -15,19 +15,6 @@ type Named = Pick<AclTable<{ readonly ID: string; readonly Name: string }>, "get
 
 export function linkedRows(scope: Scope): LinkedRows {
   return { policy: (id) => aclPolicies.get(scope, id), role: (id) => aclRoles.get(scope, id) };
-}
-
-export function withLinkNames(
-  scope: Scope,
-  table: Named,
-  links: readonly AclLink[] | null,
-): readonly AclLink[] | null {
-  return (
-    links?.flatMap(({ ID }) => {
-      const linked = table.get(scope, ID);
-      return linked === undefined ? [] : { ID, Name: linked.Name };
-    }) ?? null
-  );
 }
 
 /** Returns the token with current names in its links. */

@@ -4,7 +4,7 @@ import { requirePermission } from "../../acl/authorizer.ts";
 import { policyHash } from "../../acl/hashes.ts";
 import { namespaceManagement } from "../../acl/rules/built-in.ts";
 import { defaultNamespace } from "../../domain/namespaces.ts";
-import { aclPolicies, aclRoles } from "../../state/acl/tables.ts";
+import { aclPolicies, aclRoles, withLinkNames } from "../../state/acl/tables.ts";
 import { getNamespace } from "../../state/namespaces/table.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import type { Namespace } from "../../wire/namespaces/structs.ts";
@@ -12,7 +12,7 @@ import { RpcError } from "../../wire/rpc/method.ts";
 import { type AclLink, AclPolicy } from "../../wire/structs/acl.ts";
 import type { Caller, ServerContext } from "../context.ts";
 import { requireCurrentDatacenters } from "./common.ts";
-import { resolveLinks, withLinkNames } from "./links.ts";
+import { resolveLinks } from "./links.ts";
 
 /**
  * Resolves the policy and role defaults of a written namespace to IDs. They can give its tokens any permission, so

@@ -8,7 +8,7 @@ import { aclTokens, aclPolicies, aclRoles } from "../../state/acl/tables.ts";
 import { uuidProblem } from "../../state/store/uuid-index.ts";
 import type { Infer } from "../../wire/schema/codec.ts";
 import { RpcError } from "../../wire/rpc/method.ts";
-import { AclTokenListStub, type AclLink, type AclToken } from "../../wire/structs/acl.ts";
+import type { AclLink, AclToken, AclTokenListStub } from "../../wire/structs/acl.ts";
 import type { AclTokenListRequest } from "../../wire/structs/acl-requests.ts";
 import type { ServerContext } from "../context.ts";
 import { withTokenLinkNames } from "./links.ts";
@@ -29,7 +29,7 @@ export function* listedTokens(
   let view = live;
   const pick = (token: AclToken): AclTokenListStub | undefined =>
     !isExpired(token, nowMs) && matchesLocality(token, wanted) && isWanted(token)
-      ? AclTokenListStub.make(withTokenLinkNames(view, token))
+      ? withTokenLinkNames(view, token)
       : undefined;
   const link = linkOf(wanted);
   const listing =

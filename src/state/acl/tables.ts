@@ -1,7 +1,14 @@
 /** The ACL tables. IDs and names ignore case. They are not logged, since streams must never carry a secret. */
 import { encodedCodec, type Encoded } from "../../wire/schema/encoded.ts";
 import type { StructCodec } from "../../wire/schema/struct.ts";
-import { AclAuthMethod, AclBindingRule, AclPolicy, AclRole, AclToken } from "../../wire/structs/acl.ts";
+import {
+  AclAuthMethod,
+  AclBindingRule,
+  AclPolicy,
+  AclRole,
+  AclToken,
+  type AclLink,
+} from "../../wire/structs/acl.ts";
 import type { Scope } from "../store/scope.ts";
 import { Table, type TableSpec } from "../store/table.ts";
 import { msOfExact } from "../../wire/schema/time.ts";
@@ -203,6 +210,21 @@ export const aclAuthMethods = new AclTable(AclAuthMethod, {
   record: 27,
   id: "Name",
 });
+
+/** Returns links with the current names of their targets, and without those to deleted rows. */
+export function withLinkNames<T extends AclPolicy | AclRole, Group extends string>(
+  scope: Scope,
+  { table }: AclTable<T, Group>,
+  links: readonly AclLink[] | null,
+): readonly AclLink[] | null {
+  if (links === null) return null;
+  const named: AclLink[] = [];
+  for (const { ID } of links) {
+    const Name = table.get(scope, ID.toLowerCase())?.get("Name");
+    if (Name !== undefined) named.push({ ID, Name });
+  }
+  return named;
+}
 
 /** Looks a token of any namespace up by its accessor ID. */
 export function findToken(scope: Scope, accessor: string): AclToken | undefined {

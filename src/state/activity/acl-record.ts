@@ -3,17 +3,10 @@ import { cutGrants, diffGrants, type Grant, type GrantChanges } from "../../doma
 import { isSameValue } from "../../lib/collections/same-value.ts";
 import type { ChangeStamp } from "../../wire/kv/structs.ts";
 import type { Encoded } from "../../wire/schema/encoded.ts";
-import type {
-  AclAuthMethod,
-  AclBindingRule,
-  AclLink,
-  AclPolicy,
-  AclRole,
-  AclToken,
-} from "../../wire/structs/acl.ts";
+import type { AclAuthMethod, AclBindingRule, AclPolicy, AclRole, AclToken } from "../../wire/structs/acl.ts";
 import type { AclChange, AclRuleChanges } from "../../wire/structs/activity/records.ts";
 import { labelOfToken } from "../acl/author.ts";
-import { aclPolicies, aclRoles, aclTokens, type AclTable } from "../acl/tables.ts";
+import { aclPolicies, aclRoles, aclTokens, withLinkNames } from "../acl/tables.ts";
 import type { RaftIndexes } from "../store/encoded-rows.ts";
 import type { Scope } from "../store/scope.ts";
 import * as grants from "./acl-grants.ts";
@@ -50,18 +43,10 @@ function decoded<T>(row: Encoded<T> | undefined): T | null | undefined {
 /** A row has its links as of its last write. Their targets may have been renamed or deleted since. */
 function withCurrentLinks<T extends object>(scope: Scope, row: T): T {
   const { Policies, Roles }: Partial<AclToken> = row;
-  const current = <L extends AclPolicy | AclRole, G extends string>(
-    { table }: AclTable<L, G>,
-    links: readonly AclLink[],
-  ): AclLink[] =>
-    links.flatMap(({ ID }) => {
-      const Name = table.get(scope, ID.toLowerCase())?.get("Name");
-      return Name === undefined ? [] : { ID, Name };
-    });
   return {
     ...row,
-    ...(Policies && { Policies: current(aclPolicies, Policies) }),
-    ...(Roles && { Roles: current(aclRoles, Roles) }),
+    ...(Policies && { Policies: withLinkNames(scope, aclPolicies, Policies) }),
+    ...(Roles && { Roles: withLinkNames(scope, aclRoles, Roles) }),
   };
 }
 

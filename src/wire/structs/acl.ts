@@ -111,8 +111,19 @@ export type AclToken = Infer<typeof AclToken>;
 export const AclLoginReply = namespacedStruct("ACLLoginReply", { ...aclTokenFields, Subject: rare(str) });
 export type AclLoginReply = Infer<typeof AclLoginReply>;
 
+/** Accepts any value. A declared field is skipped faster than an unknown one, whose name is decoded and recorded. */
+const skipped: Codec<string> = {
+  ...str,
+  decode: (reader) => {
+    reader.skip();
+    return "";
+  },
+};
+const otherFields = [...Object.keys(aclTokenFields), "ID"].map((name) => [name, skipped] as const);
+
 /** The fields of a token or role that link it to other rows. */
 export const AclLinkFields = struct("ACLLinkFields", {
+  ...(Object.fromEntries(otherFields) as object),
   Policies: tokenHead.Policies,
   Roles: tokenHead.Roles,
   ...identities,
