@@ -1,6 +1,7 @@
-import { expect, test } from "bun:test";
+import { expect, mock, test } from "bun:test";
 import * as fc from "fast-check";
 import { constants, deflateRawSync, gunzipSync } from "node:zlib";
+import { completeWork } from "../lib/async/sliced-work.ts";
 import { Retention } from "../lib/retention/retention.ts";
 import type { WriteJson } from "../wire/schema/json-writer.ts";
 import { ListPieces } from "./list-pieces.ts";
@@ -8,7 +9,7 @@ import { monotonicMs } from "../lib/clock.ts";
 import { ManualClock } from "../lib/testing/manual-clock.ts";
 import { wholeResponse } from "./list-response.ts";
 import { cursorOf } from "./paging.ts";
-import { Renderings } from "./rendering.ts";
+import { Renderings, type Compressor } from "./rendering.ts";
 import { valueResponse } from "./respond.ts";
 import { type HttpResponse, type RoutedRequest, QueryParams } from "./types.ts";
 import { Scheduler } from "../lib/scheduling/scheduler.ts";
@@ -185,4 +186,25 @@ test.each(Object.entries(responders))("%s is indented over several turns", async
   } as unknown as RoutedRequest);
   expect(counts.turns).toBeGreaterThan(3);
   expect(Buffer.from(body as Uint8Array).toString()).toBe(`${JSON.stringify(largeRows, null, 4)}\n`);
+});
+
+test.each([
+  ["gzip", 0],
+  ["identity", 1],
+])("a large row of equal bytes, sent as %s, reserves memory %d times", async (encoding, count) => {
+  const gzip = { isAccepted: (accepts?: string) => accepts === "gzip", deflate } as unknown as Compressor;
+  const context = { renderings: new Renderings(new Retention(), { gzip }), slicer: new ManualClock().slicer };
+  const reserve = mock();
+  const job = { run: completeWork, reserve, checkpoint: () => undefined };
+  const request = { job, search: "", header: () => encoding, query: QueryParams.none, context };
+  const { status } = await wholeResponse(request as unknown as RoutedRequest, context, {
+    shared: ["a".repeat(400_000)],
+    variant: "",
+    headers: {},
+    isLarge: true,
+    write: (writer, row) => writer.raw(JSON.stringify(row)),
+    cursorOf: () => cursorOf(),
+  });
+  expect(status).toBe(200);
+  expect(reserve).toHaveBeenCalledTimes(count);
 });

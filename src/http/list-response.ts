@@ -37,7 +37,7 @@ export interface SharedList<T> {
   /** Renders all rows. Default: as an array. Required if `shared` is not an array. */
   readonly writeList?: WriteJson<readonly T[]>;
   readonly cursorOf: (row: T) => ByteString;
-  /** The array is known to render to more than `smallReplyBytesMax`, which saves the attempts to find that out. */
+  /** The plain JSON is known to exceed `smallReplyBytesMax`, which saves the attempts to find that out. */
   readonly isLarge?: boolean;
 }
 
@@ -151,7 +151,8 @@ async function piecedResponse<T>(
     rows.length < streamedRowsMin
       ? renderOnce(context, [shared, `${encoding} within ${bytesMax}`], () => collect(render(), bytesMax))
       : undefined;
-  const small = list.isLarge === true ? undefined : await attempt(smallReplyBytesMax);
+  const mayBeSmall = list.isLarge !== true || deflate !== undefined;
+  const small = mayBeSmall ? await attempt(smallReplyBytesMax) : undefined;
   if (small !== undefined) return { status: 200, headers, body: small };
 
   await admitLarge(job);
