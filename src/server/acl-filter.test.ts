@@ -116,6 +116,20 @@ test.each(selecting.map((one) => [one[0].name, JSON.stringify(one[1]), one] as c
   },
 );
 
+test("a consistent list of services does not select by nodes that the token has lost meanwhile", async () => {
+  const world = await worldWith("guess");
+  const readsAll = `${allNodes} ${allServices}`;
+  const verifyLeader = world.consensus.verifyLeader.bind(world.consensus);
+  world.consensus.verifyLeader = () => {
+    world.updatedTokens.set(readsAll, allServices);
+    return verifyLeader();
+  };
+  const consistent = as(methods.catalogServices, { NodeMetaFilters, RequireConsistent: true });
+  expect(await send(world, consistent, readsAll)).toEqual(
+    expect.objectContaining({ Services: {}, ResultsFilteredByACLs: true }),
+  );
+});
+
 const stepRows = 512;
 const limited = { ...allowAll, isUnlimited: false };
 

@@ -132,7 +132,9 @@ const services = endpoint({
     const reader = { server, caller, extent: "content and indexes" } as const;
 
     const isSelecting = Object.keys(wanted ?? {}).length > 0;
-    if (filter !== undefined || (isSelecting && !aclFilter.mayReadAll(serviceNodeRead))) {
+    // The token may change while a consistent read verifies the leader.
+    const checksNodes = isSelecting && (request.RequireConsistent || !aclFilter.mayReadAll(serviceNodeRead));
+    if (filter !== undefined || checksNodes) {
       const { value, meta } = await blockingRead(reader, request, (scope) => ({
         index: index(scope),
         value: deferInstances(scope),

@@ -25,6 +25,8 @@ export class RulesWorld {
   /** Names of the events that reached gossip. */
   readonly events: string[] = [];
   readonly server: Server;
+  /** By secret: the rules that a token has now, after an update. */
+  readonly updatedTokens = new Map<string, string>();
 
   constructor() {
     const context = testContext(this.store, this.consensus);
@@ -32,10 +34,8 @@ export class RulesWorld {
       events: { userEvent: (name) => void this.events.push(name) },
       keyrings: { lan: soloKeyringPool("server-1") },
     });
-    this.server = new Server({ ...context, access: testAccess(authorizerOf) }, [
-      ...serverEndpoints(),
-      ...gossip,
-    ]);
+    const access = testAccess((secret) => authorizerOf(this.updatedTokens.get(secret) ?? secret));
+    this.server = new Server({ ...context, access }, [...serverEndpoints(), ...gossip]);
   }
 
   async register(given: Partial<RegisterRequest>): Promise<void> {
