@@ -97,3 +97,31 @@ test("a write that a restore holds is checked against the restored tokens", asyn
   await consensus.restore(state, 0);
   expect(String(await held)).toContain("ACL not found");
 });
+
+test("a write that waits for its caller's earlier one asks the quorum if its server is elected meanwhile", async () => {
+  const cluster = new Cluster();
+  const { clock } = cluster;
+  cluster.random = () => 50;
+  const first = await cluster.add("10.0.0.1", leaderStatus);
+  const second = await cluster.add("10.0.0.2", leaderless);
+  const put = (value: string) =>
+    failure(second.server.call({ ...kvsApply, job: clock.slicer.startJob("10.9.9.9") }, write(value)));
+  const [commit, quorum] = [Promise.withResolvers<null>(), Promise.withResolvers<void>()];
+  spyOn(first.consensus, "propose").mockReturnValue(commit.promise);
+  spyOn(second.consensus, "verifyLeader").mockReturnValue(quorum.promise);
+  const writes = [put("earlier"), put("later")];
+  await clock.pass(10);
+  second.consensus.become(following(1));
+  await clock.pass(200);
+
+  second.consensus.become({ ...leaderStatus, leaseMs: 0 });
+  await clock.pass(10);
+  commit.resolve(null);
+  await clock.pass(1_000);
+  expect(second.consensus.commands).toBeEmpty();
+
+  quorum.resolve();
+  await clock.pass(1_000);
+  expect(await Promise.all(writes)).toEqual(["no failure", "no failure"]);
+  expect(second.consensus.commands).toHaveLength(1);
+});
