@@ -70,10 +70,10 @@ healthy share of a service.
     tail: withArgs,
     about: `Reads and writes the key-value store.
 
-    $ {program} kv put redis/config/connections 5
-    $ {program} kv get redis/config/connections
-    $ {program} kv get -detailed redis/config/connections
-    $ {program} kv delete redis/config/connections`,
+    $ {program} kv put shop/color blue
+    $ {program} kv get shop/color
+    $ {program} kv get -detailed shop/color
+    $ {program} kv delete shop/color`,
   },
   migrate: { tail: "<subcommand> [options]", about: "Prepares a running Consul cluster for the switch." },
   mirror: {

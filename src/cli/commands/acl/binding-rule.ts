@@ -162,7 +162,7 @@ export const bindingRuleReadCommand = defineCommand({
   writes: "nothing",
   about: `Shows a binding rule.
 
-    $ {program} acl binding-rule read -id=fdabbcb5`,
+    $ {program} acl binding-rule read -id=7c1e42a9`,
   flags: { ...connectionFlags, ...printFlags, id: stringFlag(help.id) },
   run: async (context) => {
     const { flags } = context;

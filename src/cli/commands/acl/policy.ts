@@ -53,7 +53,7 @@ const entry: RowFormat<AclPolicyEntry> = {
 
 const rulesHelp = `The rules: "@" and the name of a file, "-" for standard input, or the text itself.`;
 const datacentersHelp =
-  "Datacenter in which the policy is valid. Defaults to all. May be given several times.";
+  "Limits the policy to this datacenter. Without it, the rules apply everywhere. May be given several times.";
 const idHelp = "ID of the policy, or a unique prefix.";
 
 /** Resolves the policy ID from `-id` or `-name`. */
@@ -134,7 +134,7 @@ export const policyReadCommand = defineCommand({
   about: `Shows a policy with its rules.
 
     $ {program} acl policy read -name=web-config
-    $ {program} acl policy read -id=fdabbcb5`,
+    $ {program} acl policy read -id=7c1e42a9`,
   flags: {
     ...connectionFlags,
     ...printFlags,
@@ -167,7 +167,7 @@ export const policyUpdateCommand = defineCommand({
   about: `Updates the given fields of a policy.
 
     $ {program} acl policy update -name=web-config -rules=@web.hcl
-    $ {program} acl policy update -id=fdabbcb5 -name=better-name
+    $ {program} acl policy update -id=7c1e42a9 -name=shop-readers
 
 With -no-merge, omitted fields are cleared.`,
   flags: {
@@ -219,7 +219,7 @@ export const policyDeleteCommand = defineCommand({
   about: `Deletes a policy.
 
     $ {program} acl policy delete -name=web-config
-    $ {program} acl policy delete -id=fdabbcb5
+    $ {program} acl policy delete -id=7c1e42a9
 
 Tokens and roles that link to it lose its permissions.`,
   flags: { ...connectionFlags, id: stringFlag(idHelp), name: stringFlag("Name of the policy.") },

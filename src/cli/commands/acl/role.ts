@@ -137,7 +137,7 @@ export const roleReadCommand = defineCommand({
   about: `Shows a role.
 
     $ {program} acl role read -name=web
-    $ {program} acl role read -id=fdabbcb5`,
+    $ {program} acl role read -id=7c1e42a9`,
   flags: { ...connectionFlags, ...printFlags, id: stringFlag(idHelp), name: stringFlag("Name of the role.") },
   run: async (context) => {
     const { id, name } = context.flags;
@@ -165,8 +165,8 @@ export const roleUpdateCommand = defineCommand({
   ignoresArguments: true,
   about: `Updates a role, adding the given policies and identities to the existing ones.
 
-    $ {program} acl role update -id=fdabbcb5 -name=better-name
-    $ {program} acl role update -id=fdabbcb5 -policy-name=metrics
+    $ {program} acl role update -id=7c1e42a9 -name=shop-readers
+    $ {program} acl role update -id=7c1e42a9 -policy-name=metrics
 
 With -no-merge, omitted fields are cleared.`,
   flags: {
@@ -245,7 +245,7 @@ export const roleDeleteCommand = defineCommand({
   about: `Deletes a role.
 
     $ {program} acl role delete -name=web
-    $ {program} acl role delete -id=fdabbcb5
+    $ {program} acl role delete -id=7c1e42a9
 
 Tokens that link to it lose its permissions.`,
   flags: { ...connectionFlags, id: stringFlag(idHelp), name: stringFlag("Name of the role.") },
