@@ -1,4 +1,4 @@
-/** Joins a pool through a list of addresses. */
+/** Joins a pool through a list of addresses. Source: Join in memberlist and serf, including the error messages. */
 import type { Log } from "../../lib/log.ts";
 import type { Net } from "../../lib/net.ts";
 import type { SwimInput } from "../core/swim/effects.ts";

@@ -1,4 +1,4 @@
-/** The leader's ACL tasks. */
+/** The leader's ACL tasks. Source: Consul's leader.go. */
 import { anonymousSecret } from "../../acl/access.ts";
 import { policyHash, tokenHash } from "../../acl/hashes.ts";
 import { builtInPolicies } from "../../acl/rules/built-in.ts";
