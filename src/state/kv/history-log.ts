@@ -3,9 +3,7 @@
  *
  * A write only appends a reference to the entry that it replaces. There is no index by key, whose upkeep would cost as
  * much as the write. The limits are applied by `retained`: on each read, and by a compaction whenever the list has
- * doubled. The changes of queue items and counters are transient: they have a budget of their own, and so displace no
- * others. So do the listed changes, which earlier releases lack: nothing about the other changes may depend on them.
- * See docs/internals/state-machine.md.
+ * doubled. See docs/internals/state-machine.md.
  */
 import { changeOverheadBytes, listedChangesMax, transientShare } from "../../domain/kv-history-defaults.ts";
 import { completeWork, type SlicedWork } from "../../lib/async/sliced-work.ts";
@@ -21,7 +19,17 @@ export function changeBytes({ Key, Before }: Pick<KeyChange, "Key" | "Before">):
   return changeOverheadBytes + Key.length + (Before?.Value?.length ?? 0);
 }
 
-/** The changes of one budget displace only each other, apart from the earlier changes of their own keys. */
+/**
+ * The changes of one budget displace only each other, apart from the earlier changes of their own keys.
+ *
+ * | | Ordinary key | Queue item or counter |
+ * |---|---|---|
+ * | the rule keeps values | `kept` | `transient` |
+ * | the rule has, or once had, `ListsChanges` | `listed` | `listedTransient` |
+ *
+ * A change in the second row is "bare" if it has no replaced value. Servers below feature level 16 lack that whole row,
+ * so nothing about the first row may depend on it.
+ */
 export type Budget = "kept" | "transient" | "listed" | "listedTransient";
 
 export function budgetOf({ IsListed, IsTransient }: KeyChange): Budget {

@@ -25,6 +25,7 @@ export class AcquisitionTimes {
   find({ Key, Session, ModifyIndex }: DirEntry): number {
     for (let index = ModifyIndex; ;) {
       const changes = getOrCreate(this.#changes, index, () => this.#changesAt(index)).get(Key) ?? [];
+      if (changes.length === 0) return 0;
       const acquisition = changes.find(({ Before }) => Before?.Session !== Session);
       if (acquisition !== undefined) return acquisition.Stamp.Time;
       const earlier = Math.min(...changes.map(({ Before }) => Before?.ModifyIndex ?? 0));
