@@ -153,7 +153,9 @@ test("the index lists every page of the manual", () => {
     read("docs/README.md").matchAll(/\]\(([a-z-]+\/[a-z-]+\.md)\)/gu),
     ([, path]) => `docs/${path}`,
   );
-  expect(new Set(listed)).toEqual(new Set(manual));
+  // A page that has only pointers stays for the links of released programs.
+  const hasContent = (page: string): boolean => /^(?!#|See \[|$)/mu.test(read(page));
+  expect(new Set(listed)).toEqual(new Set(manual.filter(hasContent)));
 });
 
 /** Returns the pages that a source names, with their anchors. A path may omit `docs/` or `docs/internals/`. */

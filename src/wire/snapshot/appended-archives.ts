@@ -27,7 +27,7 @@ const firstName = "meta.json";
 function severalArchivesText(place = ""): string {
   return (
     `${severalArchives.text}${place}, as after appending with ">>". Write each snapshot to a file of its own. ` +
-    'To extract one, see "A file with several archives" in the manual: docs/reference/recovery.md'
+    "To extract one, see the manual: docs/operate/backups.md#a-file-with-several-archives"
   );
 }
 
