@@ -1,6 +1,8 @@
 /**
- * The AWS Private CA provider. Uses the configured CA, or creates one and stores its ARN in the provider state. Source:
- * AWS Private CA's API reference.
+ * The AWS Private CA provider. Uses the configured CA, or creates one and stores its ARN in the provider state.
+ *
+ * Source: AWS Private CA's API reference, and Consul's provider_aws.go for the tags, the state's key and the error
+ * messages.
  */
 import { partitionOf } from "../../../aws/partitions.ts";
 import * as codes from "../../../domain/errors/codes.ts";
@@ -11,9 +13,8 @@ import {
   type CommonCaSettings,
 } from "../../../config/build/ca-settings.ts";
 import { renderSpiffeId, trustDomainOf } from "../../../domain/spiffe.ts";
-import { pause } from "../../../lib/async/pause.ts";
 import { messageOf } from "../../../lib/errors.ts";
-import { at, stringMember, textAt } from "../../../lib/text/json-path.ts";
+import { stringMember, textAt } from "../../../lib/text/json-path.ts";
 import type { JsonObject } from "../../../wire/schema/codec.ts";
 import type { ParsedCsr } from "../../../wire/x509/requests.ts";
 import { CaError } from "../ca-store.ts";
@@ -23,18 +24,24 @@ import { caCommonName } from "../names.ts";
 import type { ActiveConfig, CaProvider, ProviderConfig, ProviderState } from "../provider.ts";
 import { withLineEnd } from "../roots.ts";
 import { AwsClient, AwsError } from "./client.ts";
+import { poll } from "./poll.ts";
 
 const dayMs = 86_400_000;
 const arnKey = "CA_ARN";
-/** Pauses before the first polls, and before all later ones. */
-const firstPausesMs = [100, 200, 500, 1_000, 3_000];
-const laterPauseMs = 5_000;
-const waitMsMax = 120_000;
 
 interface AwsSettings extends CommonCaSettings {
   readonly existingArn: string;
   readonly deletesOnExit: boolean;
 }
+
+/** AWS's template and the setting with the lifetime, for each kind of certificate. */
+const profiles = {
+  root: { template: "RootCACertificate", ttl: "rootTtlMs" },
+  intermediate: { template: "SubordinateCACertificate_PathLen0", ttl: "intermediateTtlMs" },
+  leaf: { template: "EndEntityCertificate", ttl: "leafTtlMs" },
+} as const;
+
+type Profile = (typeof profiles)[keyof typeof profiles];
 
 function awsSettings(given: JsonObject): AwsSettings {
   const values = new CaSettingsReader(given);
@@ -72,7 +79,8 @@ export class AwsProvider implements CaProvider {
     const provider = new AwsProvider(deps, config, await AwsClient.open(deps, arn));
     provider.#arn = arn;
     try {
-      await provider.#advanceFrom(await (arn === "" ? provider.#create() : provider.#status()));
+      const status = arn === "" ? await provider.#create() : await provider.#status();
+      await provider.#activate(status);
     } catch (error) {
       await provider.abandon();
       throw error;
@@ -104,13 +112,13 @@ export class AwsProvider implements CaProvider {
   }
 
   sign(request: ParsedCsr): Promise<string> {
-    return this.#issue(request.pem, "EndEntityCertificate", this.#settings.leafTtlMs);
+    return this.#issue(profiles.leaf, request.pem);
   }
 
   async signIntermediate(request: ParsedCsr): Promise<string> {
     const host = trustDomainOf(this.#config.clusterId);
     checkIntermediateRequest(request, renderSpiffeId({ kind: "signing", host }));
-    return this.#issue(request.pem, "SubordinateCACertificate_PathLen0", this.#settings.intermediateTtlMs);
+    return this.#issue(profiles.intermediate, request.pem);
   }
 
   crossSign(): Promise<string> {
@@ -162,35 +170,11 @@ export class AwsProvider implements CaProvider {
     this.#client.stop();
   }
 
-  get #algorithm(): string {
-    return this.#settings.key.type === "ec" ? "SHA256WITHECDSA" : "SHA256WITHRSA";
-  }
-
-  async #status(): Promise<string> {
-    const reply = await this.#call("DescribeCertificateAuthority");
-    return textAt(reply, "CertificateAuthority", "Status") || "undefined";
-  }
-
-  /** Returns the new CA's first status after `CREATING`. */
+  /** Creates a CA, and returns its first status other than CREATING. */
   async #create(): Promise<string> {
-    const { clusterId, datacenter, isPrimary } = this.#config;
-    const { key } = this.#settings;
-    const uniqueId = this.#deps.uuid();
+    const request = creationRequest(this.#config, this.#settings, this.#deps.uuid());
     this.#mayHaveCreated = true;
-    const reply = await this.#client.call("CreateCertificateAuthority", {
-      CertificateAuthorityType: isPrimary ? "ROOT" : "SUBORDINATE",
-      CertificateAuthorityConfiguration: {
-        Subject: { CommonName: caCommonName({ provider: "aws", uniqueId, clusterId, isPrimary }) },
-        KeyAlgorithm: key.type === "ec" ? "EC_prime256v1" : `RSA_${key.bits}`,
-        SigningAlgorithm: this.#algorithm,
-      },
-      RevocationConfiguration: { CrlConfiguration: { Enabled: false } },
-      IdempotencyToken: uniqueId,
-      Tags: [
-        { Key: "consul_cluster_id", Value: clusterId },
-        { Key: "consul_datacenter", Value: datacenter },
-      ],
-    });
+    const reply = await this.#client.call("CreateCertificateAuthority", request);
     this.#arn = stringMember(reply, "CertificateAuthorityArn");
 
     return this.#poll("Private CA", async () => {
@@ -199,60 +183,84 @@ export class AwsProvider implements CaProvider {
     });
   }
 
-  /** Makes a CA with this status ready. A root signs itself; a subordinate waits for `acceptIntermediate`. */
-  async #advanceFrom(status: string): Promise<void> {
+  /** Returns "" if AWS reports no status. */
+  async #status(): Promise<string> {
+    return textAt(await this.#call("DescribeCertificateAuthority"), "CertificateAuthority", "Status");
+  }
+
+  /** Self-signs a root that has no certificate yet. Rejects if the CA is unusable. */
+  async #activate(status: string): Promise<void> {
     if (status === "ACTIVE") return;
     if (status !== "PENDING_CERTIFICATE") {
-      throw new CaError(`the configured PCA is not active: status is ${status}`);
+      throw new CaError(`the configured PCA is not active: status is ${status || "undefined"}`);
     }
+    // A subordinate gets its certificate through `acceptIntermediate`.
     if (!this.#config.isPrimary) return;
 
     const { request } = await this.requestIntermediate();
-    const root = await this.#issue(request, "RootCACertificate", this.#settings.rootTtlMs);
+    const root = await this.#issue(profiles.root, request);
     await this.#call("ImportCertificateAuthorityCertificate", { Certificate: base64(root) });
   }
 
-  /** Orders a certificate only once, since AWS bills each. Reports AWS's limits with the text on which agents retry. */
-  async #issue(csr: string, template: string, ttlMs: number): Promise<string> {
+  /** Orders a certificate and waits for it. Never repeats the order, because AWS bills each one. */
+  async #issue(profile: Profile, csr: string): Promise<string> {
     try {
-      const order = await this.#call("IssueCertificate", {
-        Csr: base64(csr),
-        SigningAlgorithm: this.#algorithm,
-        TemplateArn: `arn:${partitionOf(this.#client.region).id}:acm-pca:::template/${template}/V1`,
-        IdempotencyToken: this.#deps.uuid(),
-        Validity: { Type: "DAYS", Value: Math.max(1, Math.floor(ttlMs / dayMs)) },
-      });
-      const CertificateArn = stringMember(order, "CertificateArn");
-      return await this.#poll(`certificate ${CertificateArn}`, async () => {
-        const pem = at(await this.#call("GetCertificate", { CertificateArn }), "Certificate");
-        return typeof pem === "string" ? withLineEnd(pem) : undefined;
-      });
+      return await this.#collect(await this.#order(profile, csr));
     } catch (error) {
-      if (!isThrottlingOr("LimitExceededException", error)) throw error;
-      throw new CaError(codes.signRate.text, { cause: error });
+      throw isRateLimit(error) ? new CaError(codes.signRate.text, { cause: error }) : error;
     }
   }
 
-  /** Repeats `read`, each time after a pause, until it has a result. */
-  async #poll(subject: string, read: () => Promise<string | undefined>): Promise<string> {
-    const { clock } = this.#deps;
-    const { stopped } = this.#client;
-    const endMs = clock.monotonicMs() + waitMsMax;
-    for (let count = 0; clock.monotonicMs() < endMs && !stopped.aborted; count += 1) {
-      await pause(clock, firstPausesMs[count] ?? laterPauseMs, stopped);
-      try {
-        const result = await read();
-        if (result !== undefined) return result;
-      } catch (error) {
-        if (!isThrottlingOr("RequestInProgressException", error)) throw error;
-      }
-    }
-    throw new CaError(`gave up waiting for ${subject}`);
+  /** Returns the ARN of the future certificate. */
+  async #order({ template, ttl }: Profile, csr: string): Promise<string> {
+    const reply = await this.#call("IssueCertificate", {
+      Csr: base64(csr),
+      SigningAlgorithm: algorithmsOf(this.#settings).SigningAlgorithm,
+      TemplateArn: `arn:${partitionOf(this.#client.region).id}:acm-pca:::template/${template}/V1`,
+      IdempotencyToken: this.#deps.uuid(),
+      Validity: { Type: "DAYS", Value: Math.max(1, Math.floor(this.#settings[ttl] / dayMs)) },
+    });
+    return stringMember(reply, "CertificateArn");
+  }
+
+  #collect(certificateArn: string): Promise<string> {
+    return this.#poll(`certificate ${certificateArn}`, async () => {
+      const { Certificate } = await this.#call("GetCertificate", { CertificateArn: certificateArn });
+      return typeof Certificate === "string" ? withLineEnd(Certificate) : undefined;
+    });
+  }
+
+  #poll(subject: string, read: () => Promise<string | undefined>): Promise<string> {
+    return poll({ clock: this.#deps.clock, signal: this.#client.stopped }, subject, read);
   }
 }
 
-function isThrottlingOr(kind: string, error: unknown): boolean {
-  return error instanceof AwsError && (error.isThrottling || error.kind === kind);
+/** Builds the body of CreateCertificateAuthority. `uniqueId` must be new for each CA. */
+function creationRequest(config: ProviderConfig, settings: AwsSettings, uniqueId: string): object {
+  const { clusterId, datacenter, isPrimary } = config;
+  return {
+    CertificateAuthorityType: isPrimary ? "ROOT" : "SUBORDINATE",
+    CertificateAuthorityConfiguration: {
+      ...algorithmsOf(settings),
+      Subject: { CommonName: caCommonName({ provider: "aws", uniqueId, clusterId, isPrimary }) },
+    },
+    RevocationConfiguration: { CrlConfiguration: { Enabled: false } },
+    IdempotencyToken: uniqueId,
+    Tags: [
+      { Key: "consul_cluster_id", Value: clusterId },
+      { Key: "consul_datacenter", Value: datacenter },
+    ],
+  };
+}
+
+function algorithmsOf({ key }: AwsSettings): Record<"KeyAlgorithm" | "SigningAlgorithm", string> {
+  return key.type === "ec"
+    ? { KeyAlgorithm: "EC_prime256v1", SigningAlgorithm: "SHA256WITHECDSA" }
+    : { KeyAlgorithm: `RSA_${key.bits}`, SigningAlgorithm: "SHA256WITHRSA" };
+}
+
+function isRateLimit(error: unknown): boolean {
+  return error instanceof AwsError && (error.isThrottling || error.kind === "LimitExceededException");
 }
 
 function base64(text: string): string {

@@ -21,7 +21,7 @@ const actions = [
   "GetCertificateAuthorityCertificate",
 ];
 
-/** A scripted Private CA. It records each request but those for the status, whose number is free. */
+/** A scripted Private CA. It records each request but status requests and repeated polls, whose number is free. */
 function scriptedCa(draw: Draw, record: Recorder, nowMs: () => number): (request: MockRequest) => MockReply {
   const failing = draw.chance(1, 2) ? draw.oneOf([...actions, "IssueCertificate", "GetCertificate"]) : "";
   const failure = draw.oneOf([
@@ -41,13 +41,14 @@ function scriptedCa(draw: Draw, record: Recorder, nowMs: () => number): (request
   const made = draw.mostly("PENDING_CERTIFICATE", ["FAILED", "ACTIVE"]);
   let createdMs: number | undefined;
   let issuedMs = 0;
+  let lastAction = "";
 
   return ({ header, body }) => {
     const action = header("x-amz-target").replace("ACMPrivateCA.", "");
     if (action === "IssueCertificate") issuedMs = nowMs();
-    if (action !== "DescribeCertificateAuthority") {
-      record(action, sortedFields(body), action === "GetCertificate" && nowMs() - issuedMs);
-    }
+    const isRepeatedPoll = action === "GetCertificate" && action === lastAction;
+    lastAction = action;
+    if (action !== "DescribeCertificateAuthority" && !isRepeatedPoll) record(action, sortedFields(body));
     if (action === failing) return refusal(failure);
 
     switch (action) {
@@ -125,7 +126,7 @@ async function runCase(draw: Draw, record: Recorder): Promise<void> {
 test("seeded replies of AWS give the recorded requests, results and errors", async () => {
   expect(await recordCases(200, runCase)).toMatchInlineSnapshot(`
     "127 CreateCertificateAuthority
-    579 GetCertificate
+    121 GetCertificate
     99 GetCertificateAuthorityCertificate
     146 GetCertificateAuthorityCsr
     97 ImportCertificateAuthorityCertificate
@@ -146,6 +147,6 @@ test("seeded replies of AWS give the recorded requests, results and errors", asy
     105 opened
     316 result
     86 warn: a new private CA may remain in AWS, which bills it: delete it if it stays
-    eff56cb5cf6dc9a4"
+    b806d90e6efaa387"
   `);
 });
