@@ -3,21 +3,24 @@
  *
  * This runs before the rest of the agent, which may not know its datacenter or gossip key yet. The response is
  * persisted in the data directory, so the token needs to be valid only once.
+ *
+ * Source: Consul's auto-config package, for the file and the log lines.
  */
 import { join } from "node:path";
 import type { Config } from "../../config/config.ts";
 import type { LoadedConfig } from "../../config/load.ts";
 import { addedJitter, backoffMs } from "../../lib/async/backoff.ts";
-import { retry } from "../../lib/async/retry.ts";
+import { failover } from "../../lib/async/failover.ts";
+import { orAborted } from "../../lib/async/or-aborted.ts";
+import { retry, type RetryPolicy } from "../../lib/async/retry.ts";
 import type { Clock } from "../../lib/clock.ts";
-import { DecodeError, messageOf, ProconsulError } from "../../lib/errors.ts";
+import { DecodeError, messageOf, ProconsulError, unlessThrown } from "../../lib/errors.ts";
 import { parseIp, unpackIp } from "../../lib/ip.ts";
 import type { Log } from "../../lib/log.ts";
 import { hostPort, parseHostPort, type Net, type NetAddress } from "../../lib/net.ts";
 import { renderSpiffeId } from "../../domain/spiffe.ts";
-import { parseToken } from "../../domain/token-text.ts";
 import { callOnce } from "../../rpc/single-call.ts";
-import { readTextIfExists, replaceFile } from "../../runtime/data/gossip-files.ts";
+import { replaceFile } from "../../runtime/data/gossip-files.ts";
 import { readOwnFile } from "../../runtime/data/own-file.ts";
 import { AgentTls, type IssuedTls } from "../../runtime/tls/agent-tls.ts";
 import { autoConfigInitial } from "../../wire/rpc/auto-config-methods.ts";
@@ -26,16 +29,13 @@ import { AutoConfigRequest, AutoConfigResponse } from "../../wire/structs/auto-c
 import { readLeaf } from "../../wire/x509/read-leaf.ts";
 import { resolveJoinAddresses } from "../gossip/cloud-join.ts";
 import { fromBindAddress } from "../rpc-source.ts";
+import { IntroductionError, readIntroToken } from "./intro-token.ts";
 
 /** In the data directory. Consul reads and writes it too. */
 const fileName = "auto-config.json";
 const backoff = { firstMs: 1_000, maxMs: 60_000 };
 /** Limit of connecting, and again of the call. */
 const timeoutMs = 30_000;
-
-class IntroductionError extends ProconsulError {
-  readonly code = "introduction";
-}
 
 export interface AutoConfigDeps {
   readonly config: Config;
@@ -53,115 +53,134 @@ export interface Enrolment {
   readonly loadWith: (response: AutoConfigResponse) => Promise<LoadedConfig>;
 }
 
+/** Dependencies that all passes over the servers share. */
+interface FetchDeps extends AutoConfigDeps {
+  /** Shared because it suppresses repeated log lines. */
+  readonly tls: AgentTls;
+  readonly signal: AbortSignal;
+}
+
 /**
- * Returns the persisted response if its certificate is still valid. Otherwise retries until a server responds. Returns
- * `undefined` if `signal` aborts.
+ * Returns the stored response if its certificate is still valid. Otherwise requests one until a server provides it, and
+ * stores it. Returns `undefined` as soon as `signal` aborts. Rejects if the stored file cannot be read.
  */
 export async function getConfigured(
   deps: AutoConfigDeps,
   signal: AbortSignal,
 ): Promise<AutoConfigResponse | undefined> {
-  const { config, clock, log } = deps;
-  const stored = await loadResponse(deps);
-  if (stored !== undefined) return stored;
-
-  log.info("retrieving initial agent auto configuration remotely");
-  // All rounds share it, since it suppresses repeated log lines.
-  const tls = new AgentTls(config, log.named("tlsutil"));
-  const jitter = addedJitter((limit) => deps.random(limit));
-  const policy = {
-    clock,
-    signal,
-    isRetryable: (error: unknown) => error instanceof ProconsulError,
-    retryMs: (count: number) => backoffMs(backoff, count, jitter),
-    onRetry: (error: unknown) => log.error(messageOf(error)),
-  };
   try {
-    const response = await retry(policy, () => runRound(deps, tls, signal));
-    return signal.aborted ? undefined : response;
+    // A lookup or a dial cannot be cancelled, so an abort leaves it behind.
+    return (
+      (await orAborted(loadResponse(deps), signal)) ?? (await orAborted(fetchResponse(deps, signal), signal))
+    );
   } catch (error) {
     if (signal.aborted) return undefined;
     throw error;
   }
 }
 
-/** Tries each address of each server in turn, with a new key. Stores and returns the first complete response. */
-async function runRound(
-  deps: AutoConfigDeps,
-  tls: AgentTls,
-  signal: AbortSignal,
-): Promise<AutoConfigResponse> {
-  const { config, clock, log } = deps;
-  const JWT = await loadToken(config);
-  const { key, request: CSR } = await certificateRequest(config);
-  const request = AutoConfigRequest.make({ Datacenter: config.datacenter, Node: config.nodeName, JWT, CSR });
-
-  const call = async (to: NetAddress): Promise<AutoConfigResponse> => {
-    signal.throwIfAborted();
-    log.debug("making AutoConfig.InitialConfiguration RPC", { addr: hostPort(to) });
-    const connection = await tls.connectUncertified(fromBindAddress(deps.net, config), to, { timeoutMs });
-    const reply = await callOnce(connection, clock, {
-      method: autoConfigInitial,
-      request,
-      timeoutMs,
-      signal,
-    });
-    if (reply.Config === null || reply.Certificate === null) {
-      throw new IntroductionError("the server issued no certificate (connect.enabled)");
-    }
-    return { ...reply, Certificate: { ...reply.Certificate, PrivateKeyPEM: key } };
-  };
-  const orLog = <T>(addr: string, work: Promise<T>): Promise<T | undefined> =>
-    work.catch((error: unknown) => {
-      if (signal.aborted || !(error instanceof ProconsulError)) throw error;
-      log.error("AutoConfig.InitialConfiguration RPC failed", { addr, error: error.message });
-      return undefined;
-    });
-
-  for (const entry of await resolveJoinAddresses({ clock, log, signal }, config.join.configServers)) {
-    for (const to of (await orLog(entry, addressesOf(deps, entry))) ?? []) {
-      const response = await orLog(hostPort(to), call(to));
-      if (response === undefined) continue;
-      await storeResponse(config, response);
-      return response;
-    }
-  }
-  throw new IntroductionError("No server successfully responded to the auto-config request");
-}
-
-async function loadToken({ settings }: Config): Promise<string> {
-  const given = settings.text("auto_config.intro_token") ?? "";
-  if (given !== "") return parseToken(given, "auto_config.intro_token");
-
-  const setting = "auto_config.intro_token_file";
-  const path = settings.text(setting) ?? "";
-  const text = await readTextIfExists(path);
-  if (text === undefined) throw new IntroductionError(`${setting}: there is no file ${path}`);
-  const token = parseToken(text, `${setting}: ${path}`);
-  if (token === "") throw new IntroductionError(`${setting}: ${path} is empty`);
-  return token;
-}
-
-/** Returns the stored response, unless it is missing, damaged or expired. */
+/** Returns `undefined` if no usable response is stored. */
 async function loadResponse({ config, clock, log }: AutoConfigDeps): Promise<AutoConfigResponse | undefined> {
   if (config.dataDir === undefined) return undefined;
   const path = join(config.dataDir, fileName);
   const text = await readOwnFile(path);
   if (text === undefined) return undefined;
 
-  try {
-    const response = AutoConfigResponse.json.parse(parseJsonText(text), "");
-    if (response?.Certificate && (response.Certificate.ValidBefore ?? 0) > clock.wallMs()) {
-      log.info("read persisted configuration", { path });
-      return response;
-    }
-    log.warn("the persisted configuration has expired: requesting a new one from the servers", { path });
-  } catch (error) {
-    if (!(error instanceof DecodeError)) throw error;
-    // The decoder's message may quote credentials.
-    log.warn("the persisted configuration cannot be read: requesting a new one from the servers", { path });
+  // Drop the decoder's message: it may quote credentials.
+  const stored = unlessThrown(DecodeError, () => AutoConfigResponse.json.parse(parseJsonText(text), ""));
+  if (stored && (stored.Certificate?.ValidBefore ?? -Infinity) > clock.wallMs()) {
+    log.info("read persisted configuration", { path });
+    return stored;
   }
+
+  const problem = stored === undefined ? "cannot be read" : "has expired";
+  log.warn(`the persisted configuration ${problem}: requesting a new one from the servers`, { path });
   return undefined;
+}
+
+/** Repeats passes over the servers, with backoff, until one succeeds. */
+function fetchResponse(deps: AutoConfigDeps, signal: AbortSignal): Promise<AutoConfigResponse> {
+  const { config, clock, log } = deps;
+  const jitter = addedJitter((limit) => deps.random(limit));
+  const policy: RetryPolicy = {
+    clock,
+    signal,
+    isRetryable: (error) => error instanceof ProconsulError,
+    retryMs: (count) => backoffMs(backoff, count, jitter),
+    onRetry: (error) => log.error(messageOf(error)),
+  };
+
+  log.info("retrieving initial agent auto configuration remotely");
+  const tls = new AgentTls(config, log.named("tlsutil"));
+  return retry(policy, () => runPass({ ...deps, tls, signal }));
+}
+
+/** Tries each server once, and stores the first response. The token and the servers may differ from the last pass. */
+async function runPass(deps: FetchDeps): Promise<AutoConfigResponse> {
+  const { config, clock, log, signal } = deps;
+  const JWT = await readIntroToken(config);
+  const servers = await resolveJoinAddresses({ clock, log, signal }, config.join.configServers);
+  const { key, request: CSR } = await certificateRequest(config);
+  const request = AutoConfigRequest.make({ Datacenter: config.datacenter, Node: config.nodeName, JWT, CSR });
+
+  const response = await firstSuccess(deps, servers, {
+    label: (server) => server,
+    run: async (server) =>
+      firstSuccess(deps, await addressesOf(deps, server), {
+        label: hostPort,
+        run: async (to) => withPrivateKey(await callServer(deps, to, request), key),
+      }),
+  });
+  if (response === undefined) {
+    throw new IntroductionError("No server successfully responded to the auto-config request");
+  }
+
+  await storeResponse(config, response);
+  return response;
+}
+
+interface TargetStep<Target> {
+  /** Renders the target for the log. */
+  readonly label: (target: Target) => string;
+  readonly run: (target: Target) => Promise<AutoConfigResponse | undefined>;
+}
+
+/** Tries one target at a time, and logs each failure. Returns `undefined` if all fail. Rejects after an abort. */
+function firstSuccess<Target>(
+  { clock, log, signal }: FetchDeps,
+  targets: readonly Target[],
+  { label, run }: TargetStep<Target>,
+): Promise<AutoConfigResponse | undefined> {
+  const attempt = async (target: Target): Promise<AutoConfigResponse | undefined> => {
+    signal.throwIfAborted();
+    try {
+      return await run(target);
+    } catch (error) {
+      if (signal.aborted || !(error instanceof ProconsulError)) throw error;
+      log.error("AutoConfig.InitialConfiguration RPC failed", { addr: label(target), error: error.message });
+      return undefined;
+    }
+  };
+  const attempts = targets.map((target) => ({ run: () => attempt(target) }));
+  return failover(clock, attempts);
+}
+
+async function callServer(
+  { config, net, clock, log, tls, signal }: FetchDeps,
+  to: NetAddress,
+  request: AutoConfigRequest,
+): Promise<AutoConfigResponse> {
+  log.debug("making AutoConfig.InitialConfiguration RPC", { addr: hostPort(to) });
+  const connection = await tls.connectUncertified(fromBindAddress(net, config), to, { timeoutMs });
+  return callOnce(connection, clock, { method: autoConfigInitial, request, timeoutMs, signal });
+}
+
+/** Adds the key to a reply's certificate. Throws `IntroductionError` if the reply is incomplete. */
+function withPrivateKey(reply: AutoConfigResponse, key: string): AutoConfigResponse {
+  if (reply.Config === null || reply.Certificate === null) {
+    throw new IntroductionError("the server issued no certificate (connect.enabled)");
+  }
+  return { ...reply, Certificate: { ...reply.Certificate, PrivateKeyPEM: key } };
 }
 
 /** Extracts the TLS material for server connections from a response. */
