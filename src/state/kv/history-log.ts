@@ -24,7 +24,7 @@ export function changeBytes({ Key, Before }: Pick<KeyChange, "Key" | "Before">):
  *
  * | | Ordinary key | Queue item or counter |
  * |---|---|---|
- * | the rule keeps values | `kept` | `transient` |
+ * | the rule never had `ListsChanges` | `kept` | `transient` |
  * | the rule has, or once had, `ListsChanges` | `listed` | `listedTransient` |
  *
  * A change in the second row is "bare" if it has no replaced value. Servers below feature level 16 lack that whole row,
