@@ -184,3 +184,12 @@ test("a starting server does not reject tokens that may be in its unapplied log"
   isOver = true;
   expect(() => access.authorizerNow("later")).toThrow("ACL not found");
 });
+
+test("the rows of a policy list have the hash of their rules, but do not retain the rules", async () => {
+  const world = await AclWorld.open();
+  const { ID, Hash } = await world.policy({ Name: "reader", Rules: 'key "shop/color" { policy = "read" }' });
+  const request = { ...methods.aclPolicyList.request.zero, Datacenter: "dc1", Token: rootSecret };
+  const { Policies } = await world.server.call(methods.aclPolicyList, request);
+  expect(Policies?.find((policy) => policy?.ID === ID)).toMatchObject({ Name: "reader", Hash });
+  expect(JSON.stringify(Policies)).not.toContain("shop/color");
+});
