@@ -362,9 +362,10 @@ describeInBrowser("access control", () => {
       const { page } = await openPage(`${agent.httpUrl}/ui/dc1/more`);
       await logIn(page, SecretID);
       await followLink(page, `${agent.httpUrl}/ui/dc1/services/consul`);
-      await page.getByText("Seeing all of it requires service:read and node:read.").waitFor();
+      const hidden = page.locator("[data-state=hidden]");
+      await hidden.getByText("Seeing all of it requires service:read and node:read.").waitFor();
       await followLink(page, `${agent.httpUrl}/ui/dc1/kv/app/`);
-      await page.getByText("Seeing all of it requires key:read.").waitFor();
+      await hidden.getByText("Seeing all of it requires key:read.").waitFor();
     },
     timeoutMs,
   );
