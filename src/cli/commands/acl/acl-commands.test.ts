@@ -402,6 +402,19 @@ describe("set-agent-token with a secret that the servers do not know", () => {
   });
 });
 
+test.each([403, 404])(
+  "only a merge needs the policy that a secondary datacenter withholds with %d",
+  async (status) => {
+    const line = `acl policy update -id=${policy.ID} -name=better`;
+    const world: FakeWorld = { respond: (sent) => (sent.method === "GET" ? { status } : respond(sent)) };
+
+    const replaced = await run(`${line} -no-merge`, world);
+    expect([replaced.exit, written(replaced)]).toEqual([0, [{ ID: policy.ID, Name: "better" }]]);
+    const merged = await run(line, world);
+    expect([merged.exit, written(merged)]).toEqual([1, []]);
+  },
+);
+
 test("a refused bootstrap names the reset file", async () => {
   const body = "Permission denied: ACL bootstrap no longer allowed (reset index: 17)";
   const { stderr } = await runFake(["acl", "bootstrap"], { respond: () => ({ status: 403, body }) });

@@ -15,7 +15,7 @@ import type { HttpClient } from "../../../client/http/http-client.ts";
 import { boolFlag, listFlag, optionalStringFlag, stringFlag } from "../../../lib/go/flag-table.ts";
 import { quoteGo } from "../../../lib/go/quote.ts";
 import { connect, staleOption } from "../../client-flags.ts";
-import { warnOfKeptOwner, withOwnerOf } from "../config-sync/by-hand.ts";
+import { unlessRefused, warnOfKeptOwner, withOwnerOf } from "../config-sync/by-hand.ts";
 import { CommandFailure, defineCommand, orFail } from "../../command.ts";
 import { connectionFlags, printFlags } from "./flags.ts";
 import { policyIds, resolveIdPrefix } from "./ids.ts";
@@ -190,8 +190,10 @@ With -no-merge, omitted fields are cleared.`,
     const key = await idOf(client, { id, name });
     const Rules = await loadTextSource(host, flags.rules ?? "", "Error loading data source: ");
     const datacenters = flags["valid-datacenter"];
+    const reading = aclRead(client, aclPolicies, { key });
+    // A secondary datacenter forwards the write, even if it has not replicated the policy.
     const stored = await orFail(
-      aclRead(client, aclPolicies, { key }),
+      flags["no-merge"] ? unlessRefused(reading) : reading,
       (reason) => `Error reading policy ${quoteGo(key)}: ${reason}`,
     );
     const present = flags["no-merge"] ? undefined : stored;
@@ -204,10 +206,10 @@ With -no-merge, omitted fields are cleared.`,
       Rules: flags.rules === undefined ? (present?.Rules ?? "") : Rules,
     };
 
-    const updated = aclUpdate(client, aclPolicies, { key, row: withOwnerOf(stored, row) });
+    const updated = aclUpdate(client, aclPolicies, { key, row: withOwnerOf(stored ?? {}, row) });
     const policy = await orFail(updated, (reason) => `Error updating policy ${quoteGo(key)}: ${reason}`);
     printRow(context, policyFormat, policy);
-    warnOfKeptOwner(context, stored, policy);
+    warnOfKeptOwner(context, stored ?? {}, policy);
     return 0;
   },
 });
