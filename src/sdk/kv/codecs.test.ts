@@ -260,6 +260,26 @@ test.each<[string, (members: Members) => unknown]>([
   expect(() => updated(stored, withMembers(change), stripping)).toThrow("fields that the parser drops");
 });
 
+test.each([undefined, stripping])(
+  "spread elements keep the large numbers of their objects and lists",
+  (parser) => {
+    const stored = `{"list":[{"owner":{"id":${first}}},{"list":[${first}]},{"list":[{"id":${second}}]}]}`;
+    const change: Change = ({ list }) => {
+      const [owned, numbers, rows] = list as { owner: Row; list: unknown[] }[];
+      return {
+        list: [
+          { ...owned, owner: { ...owned!.owner, n: 1 } },
+          { ...numbers, list: [...numbers!.list, 2] },
+          { ...rows, list: [...rows!.list, 3] },
+        ],
+      };
+    };
+    expect(updated(stored, change, parser)).toBe(
+      `{"list":[{"owner":{"id":${first},"n":1}},{"list":[${first},2]},{"list":[{"id":${second}},3]}]}`,
+    );
+  },
+);
+
 test("a copy of a large number is refused, and one of a double is not", () => {
   const copying: Change = (value) => ({ ...value, n: value.id });
   expect(() => updated(`{"id":${first}}`, copying)).toThrow("the digits of large numbers");

@@ -15,12 +15,13 @@ export class Origins {
   constructor(seen: JsonNode) {
     const nodes = walk(seen);
     const byObject = Map.groupBy(nodes, ({ object }) => object);
+    const rounded = withRoundedNumbers(nodes);
     for (const parent of nodes) {
       for (const node of parent.children.values()) {
         if (
           node.object === undefined ||
           byObject.get(node.object)?.length !== 1 ||
-          !needsMark(node, parent)
+          !needsMark(node, parent, rounded)
         ) {
           continue;
         }
@@ -58,7 +59,17 @@ export class Origins {
   }
 }
 
-function needsMark({ kind, dropped = [], stored }: JsonNode, parent: JsonNode): boolean {
-  if (kind !== "object") return false;
-  return dropped.length > 0 || (parent.kind === "list" && stored?.children.values().some(isRounded) === true);
+function needsMark(node: JsonNode, parent: JsonNode, rounded: ReadonlySet<JsonNode>): boolean {
+  const { kind, dropped = [] } = node;
+  return kind === "object" && (dropped.length > 0 || (parent.kind === "list" && rounded.has(node)));
+}
+
+/** Returns the values that have a rounded number at any depth. `nodes` has parents before their children. */
+function withRoundedNumbers(nodes: readonly JsonNode[]): Set<JsonNode> {
+  const found = new Set<JsonNode>();
+  for (const node of nodes.toReversed()) {
+    const hasOwn = node.stored?.children.values().some(isRounded) === true;
+    if (hasOwn || node.children.values().some((child) => found.has(child))) found.add(node);
+  }
+  return found;
 }
