@@ -127,6 +127,23 @@ test.each([
   expect((JSON.parse(text) as { Name?: string }).Name).toBe(name);
 });
 
+test("an update with an empty name ignores ?dc, like any other", async () => {
+  const send = await setup();
+  const { AccessorID } = rowOf(await send("PUT /v1/acl/token", '{"Name":"ci"}'));
+  const updated = await send(`PUT /v1/acl/token/${AccessorID}?dc=dc2`, '{"Name":""}');
+  expect(updated.status).toBe(200);
+  expect(rowOf(updated)).not.toHaveProperty("Name");
+});
+
+test("an empty name changes nothing for a path without a valid ID", async () => {
+  const send = await setup();
+  expect((await send("PUT /v1/acl/token/", '{"Name":""}')).status).toBe(200);
+  for (const id of ["short", "z".repeat(36)]) {
+    const line = `PUT /v1/acl/token/${id}`;
+    expect(await send(line, '{"Name":""}')).toEqual(await send(line, "{}"));
+  }
+});
+
 test("beside a server that would keep the name, an empty one is refused only if the token has a name", async () => {
   const members = testPool.members().map((one) => ({ ...one, tags: { ...one.tags, ft_proconsul: "16" } }));
   const send = await setup(false, { ...testPool, members: () => members });

@@ -126,7 +126,8 @@ function hasEmptyName(json: JsonValue): boolean {
 async function mayHaveName(request: RoutedRequest, TokenID: string): Promise<boolean> {
   const { context } = request;
   const args = requests.AclTokenGetRequest.make({
-    Datacenter: datacenterOf(request, context),
+    // The update ignores `?dc`, as in Consul.
+    Datacenter: context.datacenter,
     Token: tokenOf(request),
     TokenID,
     TokenIDType: "accessor",
@@ -134,8 +135,8 @@ async function mayHaveName(request: RoutedRequest, TokenID: string): Promise<boo
   try {
     return (await context.rpc.call(methods.aclTokenRead, args)).Token?.Name !== "";
   } catch (error) {
-    // The update reports a denial or a missing token in its own words.
-    if (hasCode(error, codes.permissionDenied, codes.aclNotFound)) return false;
+    // The update reports these in its own words, or creates a token if the ID is empty.
+    if (hasCode(error, codes.permissionDenied, codes.aclNotFound, codes.invalidUuid)) return false;
     throw error;
   }
 }
