@@ -68,3 +68,8 @@ test.each([-62_167_219_200, -62_135_596_801, 2 ** 31, 2 ** 32 - 62_135_596_800, 
     expect(decodeMsgpack(time, bytes)).toBe(seconds * 1000);
   },
 );
+
+test("a fraction that rounds up to a whole second carries over", () => {
+  expect(time.json(999.999_999_9)).toBe('"1970-01-01T00:00:01Z"');
+  expect(encodeMsgpack(time, 999.999_999_9)).toEqual(encodeMsgpack(time, 1000));
+});

@@ -90,7 +90,8 @@ export const instantMs: Codec<number> = {
 
 function instantOf(ms: number): Instant {
   const seconds = Math.floor(ms / 1000);
-  return { seconds, nanoseconds: Math.round((ms - seconds * 1000) * 1e6) };
+  const nanoseconds = Math.round((ms - seconds * 1000) * 1e6);
+  return nanoseconds === 1e9 ? { seconds: seconds + 1, nanoseconds: 0 } : { seconds, nanoseconds };
 }
 
 function instantOfExact(value: bigint): Instant {
