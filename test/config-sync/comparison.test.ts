@@ -155,6 +155,52 @@ test("refusals that Consul lacks only warn there, and never block for an unchang
   });
 });
 
+test.each([
+  { cause: "a Proconsul client of Consul servers", path: "/v1/namespaces", status: 501 },
+  { cause: "an agent that blocks the namespaces", path: "/v1/namespaces", status: 403 },
+  { cause: "an agent that blocks its members", path: "/v1/agent/members", status: 403 },
+])("entries and policies are synced through $cause", async ({ path, status }) => {
+  await using proxy = startTestProxy(world.url);
+  proxy.answer = ({ pathname }) => (pathname === path ? new Response("", { status }) : undefined);
+  await world.apply({ "policies/via.hcl": readRule }, "via");
+
+  const files = { "policies/via.hcl": 'key "a" { policy = "read" }', "config/via.json": defaults("via") };
+  expect(await world.apply(files, "via", `-http-addr=${proxy.url}`)).toContain("1 to create, 1 to update");
+  await world.apply({}, "via", "-prune -allow-empty");
+});
+
+test("only Consul 1.16.4 is known to overlook the protocol of new proxy-defaults", async () => {
+  await using proxy = startTestProxy(world.url);
+  const consul = (build?: string): string => {
+    const Tags = { role: "consul", dc: "dc1", build };
+    const members = build ? [{ Name: "server", Addr: "127.0.0.1", Port: 8301, Status: 1, Tags }] : [];
+    proxy.answer = ({ pathname }) => {
+      if (pathname === "/v1/namespaces") return new Response("", { status: 404 });
+      return pathname === "/v1/agent/members" ? Response.json(members) : undefined;
+    };
+    return `-prune -http-addr=${proxy.url}`;
+  };
+  const global = (Config: object): Files => ({
+    "config/global.json": { Kind: "proxy-defaults", Name: "global", Config },
+  });
+  const routed = (local_request_timeout_ms: number): Files => ({
+    ...global({ protocol: "http", local_request_timeout_ms }),
+    "config/router.json": { Kind: "service-router", Name: "routed" },
+  });
+  const Listeners = [{ Port: 80, Protocol: "tcp", Services: [{ Name: "routed" }] }];
+  const gateway = { "config/gate.json": { Kind: "ingress-gateway", Name: "gate", Listeners } };
+
+  // The gateway has to go first, although 1.16.4 would not notice it.
+  await world.apply({ ...global({}), ...gateway }, "routed");
+  await world.apply(routed(1), "routed", consul());
+  await world.apply(routed(2), "routed", consul());
+  await world.apply(routed(3), "routed", consul("1.16.3:e0ab4d29"));
+  expect((await world.sync(routed(4), "routed", consul("1.16.4:2f3a1c7b"))).text).toContain(
+    "Servers refuse these in any order",
+  );
+  await world.apply({}, "routed", "-prune -allow-empty");
+});
+
 test("a plan is checked against all kinds and namespaces, or warns that it is not", async () => {
   await world.call("PUT namespace", { Name: "team" });
   await world.call("PUT config?ns=team", { Kind: "service-resolver", Name: "db", Subsets: { v1: {} } });

@@ -4,7 +4,7 @@ import { entryOfFile } from "../../src/client/config-sync/objects.ts";
 import type { JsonRecord } from "../../src/client/json/shape.ts";
 import { must } from "../../src/lib/assert.ts";
 import { seededRng, type Rng } from "../../src/lib/rng.ts";
-import { EntryRehearsal } from "../../src/mesh/config/rehearsal.ts";
+import { EntryRehearsal, withoutNewProtocol } from "../../src/mesh/config/rehearsal.ts";
 import { unusableProblem } from "../../src/mesh/config/validate.ts";
 import { testSeed } from "../support/seed.ts";
 import { World } from "./world.ts";
@@ -97,7 +97,9 @@ test("predicts which writes and deletions the server refuses", async () => {
     // Servers do not validate a write that changes nothing, and a sync sends none.
     if (!change.isGone && Bun.deepEquals(stored.get(key)?.[0], body)) continue;
     const predicted =
-      object.problem?.() ?? unusableProblem(change.entry) ?? rehearsal.refusal(change)?.problem;
+      object.problem?.() ??
+      unusableProblem(change.entry) ??
+      rehearsal.refusal(isConsul ? withoutNewProtocol(change) : change)?.problem;
 
     sent += 1;
     const actual = await (change.isGone

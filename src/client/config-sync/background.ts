@@ -79,11 +79,11 @@ async function findUnlistedKinds(
   return kinds;
 }
 
-/** Only Consul's community edition lacks this route. Asking needs no permission. */
+/** Consul's community edition responds with 404, and its servers cause 501. Asking needs no permission. */
 async function lacksNamespaces(client: HttpClient): Promise<boolean> {
-  const probe = await client.request({ ...apiRoute("GET /v1/namespaces"), accept: [200, 403, 404] });
+  const probe = await client.request({ ...apiRoute("GET /v1/namespaces"), accept: [200, 403, 404, 501] });
   await readText(probe.body);
-  return probe.status === 404;
+  return probe.status === 404 || probe.status === 501;
 }
 
 /** Reads the entries of all namespaces. `written` are those that a plan writes. */
@@ -122,11 +122,20 @@ export async function readRelatedEntries(
   };
 }
 
-/** Reports whether all servers run Consul. If ACLs hide them, the agent stands for them. */
-export async function hasOnlyConsulServers(client: HttpClient, datacenter: string): Promise<boolean> {
-  const members = memberFactsOf(await agentMembers(client));
-  const servers = members.filter((one) => one.isServer && one.datacenter === datacenter);
-  return servers.length > 0 ? !servers.some(({ isProconsul }) => isProconsul) : lacksNamespaces(client);
+/** Returns the servers' versions if all run Consul. The list is empty if they are hidden. */
+export async function readConsulVersions(
+  client: HttpClient,
+  datacenter: string,
+): Promise<readonly string[] | undefined> {
+  const members = await agentMembers(client).catch((error: unknown) => {
+    // An agent or a proxy may block the route.
+    if (error instanceof StatusError) return [];
+    throw error;
+  });
+  const servers = memberFactsOf(members).filter((one) => one.isServer && one.datacenter === datacenter);
+  const isConsul =
+    servers.length > 0 ? !servers.some(({ isProconsul }) => isProconsul) : await lacksNamespaces(client);
+  return isConsul ? servers.map(({ version }) => version) : undefined;
 }
 
 /** Returns the agent's default ACL policy, or both if a proxy hides it. */

@@ -263,13 +263,15 @@ export async function readAuthMethod(client: HttpClient, name: string): Promise<
   }
 }
 
-/** Returns `undefined` if ACLs hide some of them. */
+/** Returns `undefined` if ACLs hide some of them, or the agent blocks the route. */
 export function readNamespaceRows(client: HttpClient): Promise<readonly Namespace[] | undefined> {
   const listing = readList(client, apiRoute("GET /v1/namespaces"), { codec: Namespace, items: "namespaces" });
   return listing.catch((error: unknown) => {
     if (error instanceof HiddenContentError) return undefined;
-    // Consul's community edition lacks the route.
-    if (error instanceof StatusError && error.status === 404) return [];
+    if (!(error instanceof StatusError)) throw error;
+    if (error.status === 403) return undefined;
+    // Consul's community edition lacks the route, and its servers cause 501.
+    if (error.status === 404 || error.status === 501) return [];
     throw error;
   });
 }

@@ -59,6 +59,12 @@ const isGlobal = ({ Kind }: ConfigEntry): boolean =>
 const isInChains = (entry: ConfigEntry): entry is ChainEntry =>
   isRoutingKind(entry.Kind) || entry.Kind === "service-defaults" || entry.Kind === "proxy-defaults";
 
+/** Returns a change as Consul 1.16.4 validates it: before it has read the protocol of `proxy-defaults`. */
+export function withoutNewProtocol(change: EntryChange): EntryChange {
+  const { entry } = change;
+  return entry.Kind === "proxy-defaults" ? { ...change, entry: { ...entry, Protocol: "" } } : change;
+}
+
 /** Takes normalized entries as they are written, of all namespaces. */
 export class EntryRehearsal {
   readonly #isConsul: boolean;
@@ -81,9 +87,7 @@ export class EntryRehearsal {
     const entry = qualifiedEntry(written);
     const dependencies = new Set<string>();
     const growth = isGone || this.#isConsul ? undefined : this.#growthProblem(entry, dependencies);
-    // Consul 1.16.4 validates `proxy-defaults` before it has read their protocol.
-    const validated = this.#isConsul && entry.Kind === "proxy-defaults" ? { ...entry, Protocol: "" } : entry;
-    const problem = growth ?? this.#graphProblem({ entry: validated, isGone }, dependencies);
+    const problem = growth ?? this.#graphProblem({ entry, isGone }, dependencies);
     return problem === undefined ? undefined : { problem, dependencies };
   }
 

@@ -4,7 +4,7 @@ import type { ClusterState } from "../../../client/config-sync/cluster.ts";
 import { intentionsKind, unitedIntentions, type SyncObject } from "../../../client/config-sync/objects.ts";
 import type { PlanStep } from "../../../client/config-sync/plan.ts";
 import type { EntryChange } from "../../../mesh/chain/relations.ts";
-import { EntryRehearsal } from "../../../mesh/config/rehearsal.ts";
+import { EntryRehearsal, withoutNewProtocol } from "../../../mesh/config/rehearsal.ts";
 import { ProviderTransition } from "../../../mesh/intentions/provider-transition.ts";
 import { IntentionTransition } from "../../../mesh/intentions/transition.ts";
 import type { Obstacle, Rehearsal } from "./order.ts";
@@ -12,7 +12,8 @@ import type { Obstacle, Rehearsal } from "./order.ts";
 export interface MeshFacts extends RelatedEntries {
   readonly state: ClusterState;
   readonly namespace: string;
-  readonly isConsul: boolean;
+  /** Absent unless all servers run Consul. Empty if they are hidden. */
+  readonly consulVersions: readonly string[] | undefined;
 }
 
 function changeOf({ wanted, live }: PlanStep): EntryChange | undefined {
@@ -23,15 +24,24 @@ function changeOf({ wanted, live }: PlanStep): EntryChange | undefined {
 export class MeshRehearsal implements Rehearsal {
   /** Cleared once a predicted refusal may be due to hidden entries. */
   predictsRefusals = true;
+  /** Set while a step has to pass every Consul that the servers may run. Once it is cleared, one suffices. */
+  suitsAllVersions: boolean;
+  /** The changes that the servers may validate for a given one. */
+  readonly #readings: (change: EntryChange) => readonly EntryChange[];
   readonly #namespace: string;
   readonly #entries: EntryRehearsal;
   readonly #intentions: IntentionTransition;
   readonly #providers: ProviderTransition;
 
-  constructor(changes: readonly PlanStep[], { entries, state, namespace, isConsul }: MeshFacts) {
+  constructor(changes: readonly PlanStep[], { entries, state, namespace, consulVersions }: MeshFacts) {
     // The plan's own reading counts, since the writes check against that one.
     const stored = [...entries, ...state.objects.values().flatMap(({ entry }) => (entry ? [entry] : []))];
     this.#namespace = namespace;
+    const isConsul = consulVersions !== undefined;
+    const isKnown = [...new Set(consulVersions)].join() === "1.16.4";
+    this.suitsAllVersions = isConsul && !isKnown;
+    this.#readings = (change) =>
+      isConsul ? [...new Set([withoutNewProtocol(change), ...(isKnown ? [] : [change])])] : [change];
     this.#entries = new EntryRehearsal(stored, { isConsul });
     const written = changes.flatMap((step) => changeOf(step) ?? []);
     this.#intentions = new IntentionTransition(stored, written);
@@ -41,10 +51,8 @@ export class MeshRehearsal implements Rehearsal {
   obstacle(step: PlanStep): Obstacle | undefined {
     const change = changeOf(step);
     if (change === undefined) return undefined;
-    const refusal = this.predictsRefusals ? this.#entries.refusal(change) : undefined;
-    if (refusal !== undefined) {
-      return { type: "refusal", cause: refusal.problem, dependencies: refusal.dependencies };
-    }
+    const refusal = this.predictsRefusals ? this.#refusal(change) : undefined;
+    if (refusal !== undefined) return refusal;
 
     const conflict = this.#providers.conflict(change);
     if (conflict !== undefined) {
@@ -68,5 +76,14 @@ export class MeshRehearsal implements Rehearsal {
     if (kind !== intentionsKind || name === "*" || live === undefined || wanted === undefined) return;
     const united = unitedIntentions(live, wanted, this.#namespace);
     if (united.problem?.() === undefined) yield united;
+  }
+
+  #refusal(change: EntryChange): Obstacle | undefined {
+    const readings = this.#readings(change);
+    const refusals = readings.flatMap((one) => this.#entries.refusal(one) ?? []);
+    const last = refusals.at(-1);
+    if (last === undefined || (!this.suitsAllVersions && refusals.length < readings.length)) return undefined;
+    const dependencies = refusals.flatMap((one) => [...one.dependencies]);
+    return { type: "refusal", cause: last.problem, dependencies };
   }
 }

@@ -42,6 +42,10 @@ export function rehearse(changes: readonly PlanStep[], held: readonly PlanStep[]
       changes,
       [mesh, acl].filter((one) => one !== undefined),
     );
+    if (mesh?.suitsAllVersions === true) {
+      mesh.suitsAllVersions = false;
+      found.retry();
+    }
     if (mesh !== undefined && facts.mesh?.hiddenKinds.length !== 0) {
       mesh.predictsRefusals = false;
       found.retry();
@@ -58,11 +62,11 @@ export function rehearse(changes: readonly PlanStep[], held: readonly PlanStep[]
 
 async function readMeshFacts(
   changes: readonly PlanStep[],
-  { state, isConsul }: Plan,
+  { state, consulVersions }: Plan,
   { client, namespace }: SyncRun,
 ): Promise<MeshFacts> {
   const written = changes.flatMap(({ wanted }) => wanted?.entry ?? []);
-  return { ...(await readRelatedEntries(client, written)), state, namespace, isConsul };
+  return { ...(await readRelatedEntries(client, written)), state, namespace, consulVersions };
 }
 
 async function readAclFacts({ state }: Plan, { client, namespace, topology }: SyncRun): Promise<AclFacts> {
