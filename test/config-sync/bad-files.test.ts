@@ -14,7 +14,6 @@ const cases: readonly (readonly [path: string, text: string, line: number, messa
   ["policies/p q.hcl", readRule, 1, "invalid Name"],
   ["policies/global-management.hcl", readRule, 1, "it is built in"],
   ["policies/p.json", "{}", 1, "NAME.hcl, which also takes rules in JSON"],
-  ["policies/p.hcl", "\n", 1, "the file is empty"],
   ["binding-rules/m.json", "{}", 1, "expected a list"],
   ["binding-rules/m.hcl", "[]", 1, "METHOD.json"],
   ["binding-rules/m.json", '[\n{"BindType": "role"},\n{"Selecter": ""}\n]', 3, 'unknown field "Selecter"'],

@@ -201,6 +201,21 @@ test("only Consul 1.16.4 is known to overlook the protocol of new proxy-defaults
   await world.apply({}, "routed", "-prune -allow-empty");
 });
 
+test("an empty file creates a policy without rules, but never empties one", async () => {
+  const empty = { "policies/blank.hcl": "" };
+  await world.apply(empty, "blank");
+  await world.apply({ "policies/blank.hcl": readRule }, "blank");
+  expect(await world.sync(empty, "blank")).toEqual({
+    exit: 1,
+    text: expect.stringContaining("policies/blank.hcl:1: the file is empty"),
+  });
+});
+
+test.each(["-exclude=binding-rules/", "-kind=config"])("%s leaves binding-rules/ unparsed", async (flag) => {
+  const files = { "config/a.json": defaults("beside"), "binding-rules/k8s.json": { AuthMethod: "k8s" } };
+  expect(await world.apply(files, "beside", `-prune -dry-run ${flag}`)).toContain("1 to create");
+});
+
 test("a plan is checked against all kinds and namespaces, or warns that it is not", async () => {
   await world.call("PUT namespace", { Name: "team" });
   await world.call("PUT config?ns=team", { Kind: "service-resolver", Name: "db", Subsets: { v1: {} } });

@@ -1,8 +1,10 @@
 /** Ownership, pruning, drift and the permissions of `config sync`. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
+import { FileError } from "../../src/lib/errors/file-error.ts";
 import { until } from "../../src/runtime/testing/until.ts";
 import {
   defaults,
+  host,
   intentions,
   jwtMethod,
   noRules,
@@ -228,6 +230,23 @@ test("-prune deletes nothing after a mistyped folder or exclusion", async () => 
   ];
   const flags = patterns.map((one) => `-exclude=${one}`).join(" ");
   expect(await world.apply(rest, "typo", `-prune ${flags}`)).toContain("3 to delete");
+});
+
+test("-prune passes over an unknown folder or file that it may not read", async () => {
+  const kept = { "config/a.json": defaults("locked-a") };
+  await world.apply({ ...kept, "config/b.json": defaults("locked-b") }, "locked");
+  const folder = world.folder({ ...kept, "lost+found/1": "", ".secrets/ci.json": "{}" });
+  const denied = (): Promise<never> => Promise.reject(new FileError("permission denied"));
+  const files: typeof host.files = {
+    ...host.files,
+    listDirectory: (path) => (path.endsWith("lost+found") ? denied() : host.files.listDirectory(path)),
+    read: (path) => (path.endsWith("ci.json") ? denied() : host.files.read(path)),
+  };
+  expect(await world.run(`config sync -prune ${folder} locked`, { files })).toEqual({
+    exit: 0,
+    text: expect.stringContaining("1 to delete"),
+  });
+  await world.apply({}, "locked", pruneAll);
 });
 
 test("-kind=acl-policy keeps a renamed policy for the run that updates its role", async () => {

@@ -27,7 +27,7 @@ export interface Token {
 }
 
 const unused = (): Promise<never> => Promise.reject(new Error("no test needs this"));
-const host = openCliHost({
+export const host = openCliHost({
   agent: { loadHelp: unused, run: unused },
   config: configTools,
   planSalvage: unused,

@@ -182,9 +182,10 @@ export function loadPolicy(path: string, context: FileContext): ObjectFile {
   const Name = nameInPath(path);
   return objectFile(path, textOf(path, context), (text) => ({
     ...policyObject({ ...meta, Name, Rules: text.trim() === noRulesText.trim() ? "" : text }),
-    problem: () =>
+    // Earlier exports have an empty file for a policy without rules, so one may create a policy.
+    problem: (stored) =>
       policyNameProblem(Name) ??
-      (text.trim() === ""
+      (text.trim() === "" && stored !== undefined
         ? `the file is empty. For a policy without rules, write "${noRulesText.trim()}"`
         : void parseRules(text, context.namespace)),
   }));

@@ -218,6 +218,8 @@ export async function loadSource(
   const [excluded, methods] = [new Set<string>(), new Set<string>()];
   let admins: Source["admins"];
   const load = (path: string): void => {
+    // The folder may belong to another tool. A run that leaves out all rules needs none of its files.
+    if (isRuleFile(path) && (!kinds.includes(ruleKind) || isExcluded(`${folderOf(ruleKind)}/`))) return;
     if (path === adminsFile) {
       if (!isExcluded(path)) admins = loadAdmins(path, reading);
     } else if (isExcluded(path)) {
@@ -229,7 +231,7 @@ export async function loadSource(
         if (kinds.includes(file.object.kind)) addFile(files, file, owner);
         else unselected.set(keyOf(file.object), file.object);
       }
-      if (isRuleFile(path) && kinds.includes(ruleKind)) methods.add(nameInPath(path).toLowerCase());
+      if (isRuleFile(path)) methods.add(nameInPath(path).toLowerCase());
     }
   };
   await withProgress(context.host, "Parsing files", async (progress) => {

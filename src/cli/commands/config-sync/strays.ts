@@ -11,6 +11,14 @@ import { folderOf } from "./layout.ts";
 import type { SyncRun } from "./plan.ts";
 import { limitLines } from "./source.ts";
 
+/** Skips a broken link, and what belongs to another user, such as `lost+found`. No run could have synced these. */
+function ifReadable<T>(reading: Promise<T>): Promise<T | undefined> {
+  return reading.catch((error: unknown) => {
+    if (error instanceof FileError) return undefined;
+    throw error;
+  });
+}
+
 /** Lists the files below a path. Enters each directory once, and follows no link out of `root`. */
 async function* filesBelow(
   files: CliFiles,
@@ -18,18 +26,14 @@ async function* filesBelow(
   walk: { readonly root: string; readonly visited: Set<string>; onPath(path: string): void },
 ): AsyncIterable<string> {
   if (/(?:^|\/)\.git$/u.test(path)) return;
-  const target = await files.resolve(walk.root + path).catch((error: unknown) => {
-    // A broken link holds no file.
-    if (error instanceof FileError) return undefined;
-    throw error;
-  });
+  const target = await ifReadable(files.resolve(walk.root + path));
   if (target?.path.startsWith(walk.root) !== true || walk.visited.has(target.path)) return;
   walk.onPath(target.kind === "directory" ? `${path}/` : path);
   if (target.kind === "file") yield path;
   if (target.kind !== "directory") return;
 
   walk.visited.add(target.path);
-  for (const name of await files.listDirectory(target.reachable)) {
+  for (const name of (await ifReadable(files.listDirectory(target.reachable))) ?? []) {
     yield* filesBelow(files, `${path}/${name}`, walk);
   }
 }
@@ -57,7 +61,8 @@ export async function checkDeletions(
       if (!/\.(?:hcl|json)$/u.test(path) || ((await files.size(root + path)) ?? Infinity) > fileBytesMax) {
         continue;
       }
-      const objects = objectsInStray(path, await files.read(root + path), namespace);
+      const bytes = await ifReadable(files.read(root + path));
+      const objects = bytes === undefined ? [] : objectsInStray(path, bytes, namespace);
       const step = objects.map((object) => dropped.get(keyOf(object))).find((one) => one !== undefined);
       if (step === undefined) continue;
       lines.push(
