@@ -1,5 +1,6 @@
-import { expect, test } from "bun:test";
-import { editValue, jsonCodec } from "./codecs.ts";
+import { expect, mock, test } from "bun:test";
+import { isDeepStrictEqual } from "node:util";
+import { changeValue, jsonCodec } from "./codecs.ts";
 
 interface Row {
   id?: number;
@@ -12,10 +13,16 @@ type Change = (value: Document) => unknown;
 
 const [first, second] = ["1234567890123456789", "1234567890123456788"];
 
-function updated(stored: string | Uint8Array, change: Change, parser?: (value: unknown) => unknown): string {
+async function updated(
+  stored: string | Uint8Array,
+  change: Change,
+  parser?: (value: unknown) => unknown,
+): Promise<string> {
   const Value = typeof stored === "string" ? new TextEncoder().encode(stored) : stored;
-  const edit = editValue(jsonCodec(parser), { Key: "k", Value });
-  return new TextDecoder().decode(edit.encode(change(edit.value as Document)));
+  const { bytes } = await changeValue(jsonCodec(parser), { Key: "k", Value }, (value) =>
+    change(value as Document),
+  );
+  return new TextDecoder().decode(bytes);
 }
 
 const setN: Change = (value) => ({ ...value, n: 2 });
@@ -29,15 +36,15 @@ const stripping = (value: unknown): unknown =>
 
 test.each([first, `-${first}`, "0.12345678901234567890123", "1e400", "1.0", "-0", "1E+2"])(
   "an update keeps the number %s as it is stored",
-  (number) => {
+  async (number) => {
     const stored = `{"id":${number},"list":[${number},{"a":${number}}],"n":1}`;
-    expect(updated(stored, setN)).toBe(stored.replace('"n":1}', '"n":2}'));
+    expect(await updated(stored, setN)).toBe(stored.replace('"n":1}', '"n":2}'));
   },
 );
 
-test("an update keeps text that looks like numbers or tags, and a field named __proto__", () => {
+test("an update keeps text that looks like numbers or tags, and a field named __proto__", async () => {
   const stored = `{"s\\"1":"n1 \\\\","__proto__":{"7":"s\\n"},"id":${first},"n":1}`;
-  expect(updated(`\uFEFF ${stored}`, setN)).toBe(stored.replace('"n":1}', '"n":2}'));
+  expect(await updated(`\uFEFF ${stored}`, setN)).toBe(stored.replace('"n":1}', '"n":2}'));
 });
 
 test.each<[string, Change, string]>([
@@ -45,8 +52,8 @@ test.each<[string, Change, string]>([
   ["removes it", ({ n }) => ({ n }), '{"n":1}'],
   ["changes its argument", (value) => Object.assign(value, { n: 3 }), `{"id":${first},"n":3}`],
   ["returns another type", () => [1], "[1]"],
-])("an update that %s takes effect", (_, change, expected) => {
-  expect(updated(`{"id":${first},"n":1}`, change)).toBe(expected);
+])("an update that %s takes effect", async (_, change, expected) => {
+  expect(await updated(`{"id":${first},"n":1}`, change)).toBe(expected);
 });
 
 const [a, b] = [`{"id":${first},"n":1}`, `{"id":${second},"n":2}`];
@@ -63,8 +70,8 @@ test.each<[string, (list: Row[]) => Row[], string]>([
     (list) => list.map((row) => Object.assign(row, { n: 3 })).slice(1),
     `{"id":${second},"n":3}`,
   ],
-])("the elements of an array that is %s keep their digits", (_, change, expected) => {
-  expect(updated(`{"list":[${a},${b}]}`, withList(change))).toBe(`{"list":[${expected}]}`);
+])("the elements of an array that is %s keep their digits", async (_, change, expected) => {
+  expect(await updated(`{"list":[${a},${b}]}`, withList(change))).toBe(`{"list":[${expected}]}`);
 });
 
 test.each<[string, string, (list: Row[]) => Row[]]>([
@@ -92,34 +99,36 @@ test.each<[string, string, (list: Row[]) => Row[]]>([
   ],
   ["one of two that look the same is removed", `${first},${second}`, (list) => list.slice(1)],
   ["elements with unknown fields change", '{"n":1,"extra":1},{"n":2}', () => [{ n: 3 }, { n: 4 }]],
-])("an update is refused if %s", (_, list, change) => {
-  expect(() => updated(`{"list":[${list}]}`, withList(change), stripping)).toThrow(
+])("an update is refused if %s", async (_, list, change) => {
+  await expect(updated(`{"list":[${list}]}`, withList(change), stripping)).rejects.toThrow(
     expect.objectContaining({ code: "INVALID_VALUE" }) as Error,
   );
 });
 
-test("elements that lose nothing change freely", () => {
+test("elements that lose nothing change freely", async () => {
   const change = withList((list) => list.slice(1).map(() => ({ n: 0 })));
-  expect(updated('{ "list": [{"n":1.50}, {"n":1e3}, {"n":1e3}] }', change)).toBe(
+  expect(await updated('{ "list": [{"n":1.50}, {"n":1e3}, {"n":1e3}] }', change)).toBe(
     '{"list":[{"n":0},{"n":0}]}',
   );
 });
 
-test("an update keeps the fields that the parser drops", () => {
+test("an update keeps the fields that the parser drops", async () => {
   const stored = '{"extra":[1],"list":[{"n":1,"extra":true}],"n":1}';
-  expect(updated(stored, setN, stripping)).toBe('{"extra":[1],"list":[{"n":1,"extra":true}],"n":2}');
+  expect(await updated(stored, setN, stripping)).toBe('{"extra":[1],"list":[{"n":1,"extra":true}],"n":2}');
 });
 
-test("a field that the parser renames does not return", () => {
+test("a field that the parser renames does not return", async () => {
   const renaming = (value: unknown): unknown => {
     const { id, old, n } = value as Row & { old?: number };
     return { id, n: old ?? n };
   };
-  expect(updated(`{"id":${first},"old":1}`, setN, renaming)).toBe(`{"id":${first},"n":2}`);
+  expect(await updated(`{"id":${first},"old":1}`, setN, renaming)).toBe(`{"id":${first},"n":2}`);
 });
 
-test("an update refuses a document with invalid UTF-8", () => {
-  expect(() => updated(Uint8Array.of(0x22, 0xff, 0x22), (value) => value)).toThrow("invalid value of k");
+test("an update refuses a document with invalid UTF-8", async () => {
+  await expect(updated(Uint8Array.of(0x22, 0xff, 0x22), (value) => value)).rejects.toThrow(
+    "invalid value of k",
+  );
 });
 
 type Members = Record<string, Row>;
@@ -149,37 +158,40 @@ test.each<[string, (members: Members) => unknown, string]>([
   ],
   ["cloned", (value) => structuredClone(value), owner],
   ["removed", () => ({}), "{}"],
-])("the dropped fields follow an object that is %s", (_, change, expected) => {
-  expect(updated(owner, withMembers(change), stripping)).toBe(expected);
+])("the dropped fields follow an object that is %s", async (_, change, expected) => {
+  expect(await updated(owner, withMembers(change), stripping)).toBe(expected);
 });
 
 test.each<[string, string, unknown]>([
   ["replaced", owner, { owner: { n: 2 } }],
   ["copied to another name", owner, { former: { n: 1 } }],
   ["part of a replaced one", '{"owner":{"n":1,"login":{"extra":"a"}}}', { owner: { n: 2, login: {} } }],
-])("an update is refused if an object with dropped fields is %s", (_, stored, wanted) => {
-  expect(() => updated(stored, () => wanted, stripping)).toThrow("keep, spread or change their object");
+])("an update is refused if an object with dropped fields is %s", async (_, stored, wanted) => {
+  await expect(updated(stored, () => wanted, stripping)).rejects.toThrow(
+    "keep, spread or change their object",
+  );
 });
 
-test("the end of an update leaves no mark on its objects or their copies", () => {
-  const edit = editValue(jsonCodec(stripping), { Key: "k", Value: new TextEncoder().encode(owner) });
-  const { owner: original } = edit.value as Members;
-  const copy = { ...original, n: 2 };
-  expect(Reflect.ownKeys(copy)).toHaveLength(2);
-
-  edit.encode({ owner: copy });
-  edit.end?.();
-  expect([original!, copy].map((one) => Reflect.ownKeys(one))).toEqual([["n"], ["n"]]);
+test("the end of an update leaves no mark on its objects or their copies", async () => {
+  const objects: Row[] = [];
+  const spreading = withMembers((value) => {
+    objects.push(value["owner"]!, { ...value["owner"], n: 2 });
+    return { owner: objects.at(-1) };
+  });
+  await updated(owner, spreading, stripping);
+  expect(objects.map((one) => Reflect.ownKeys(one))).toEqual([["n"], ["n"], ["n"], ["n"]]);
 });
 
-test("a changed copy of a nested object keeps its digits", () => {
+test("a changed copy of a nested object keeps its digits", async () => {
   const change = withMembers((value) => ({ db: { ...value["db"], n: 2 } }));
-  expect(updated(`{"db":${a}}`, change)).toBe(`{"db":{"id":${first},"n":2}}`);
+  expect(await updated(`{"db":${a}}`, change)).toBe(`{"db":{"id":${first},"n":2}}`);
 });
 
-test("the survivor of two equal elements keeps its own fields", () => {
+test("the survivor of two equal elements keeps its own fields", async () => {
   const change = withList((list) => list.slice(1));
-  expect(updated('{"list":[{"extra":1},{"extra":2}]}', change, stripping)).toBe('{"list":[{"extra":2}]}');
+  expect(await updated('{"list":[{"extra":1},{"extra":2}]}', change, stripping)).toBe(
+    '{"list":[{"extra":2}]}',
+  );
 });
 
 const listParser = (convert: (list: Row[]) => Row[]) => (value: unknown) => {
@@ -206,63 +218,65 @@ test.each<[string, (list: Row[]) => Row[], string]>([
   ["adds to", (list) => [...list, { id: 3 }], `${rows.slice('{"list":['.length, -2)},{"id":3}`],
   // The stored list stays, since no element is certain.
   ["converts", (list) => list.map((row) => ({ ...row, n: 0 })), rows.slice('{"list":['.length, -2)],
-])("elements keep their own fields if the parser %s them", (_, convert, expected) => {
-  expect(updated(rows, setN, listParser(convert))).toBe(`{"list":[${expected}],"n":2}`);
+])("elements keep their own fields if the parser %s them", async (_, convert, expected) => {
+  expect(await updated(rows, setN, listParser(convert))).toBe(`{"list":[${expected}],"n":2}`);
 });
 
-test("a list whose elements the parser converts entirely stays as it is, or the update is refused", () => {
-  expect(updated(rows, setN, negated)).toBe(`${rows.slice(0, -1)},"n":2}`);
-  expect(() =>
+test("a list whose elements the parser converts entirely stays as it is, or the update is refused", async () => {
+  expect(await updated(rows, setN, negated)).toBe(`${rows.slice(0, -1)},"n":2}`);
+  await expect(
     updated(
       rows,
       withList((list) => list.slice(1)),
       negated,
     ),
-  ).toThrow("that it also converts");
+  ).rejects.toThrow("that it also converts");
 });
 
 const withDefault = listParser((list) => list.map((row) => ({ ...row, n: row.n ?? 5 })));
 
-test("a default that another element stores gives it nothing of that one", () => {
-  expect(updated('{"list":[{"id":1,"extra":"a"},{"id":1,"n":5,"extra":"b"}]}', setN, withDefault)).toBe(
+test("a default that another element stores gives it nothing of that one", async () => {
+  expect(await updated('{"list":[{"id":1,"extra":"a"},{"id":1,"n":5,"extra":"b"}]}', setN, withDefault)).toBe(
     '{"list":[{"id":1,"extra":"a","n":5},{"id":1,"n":5,"extra":"b"}],"n":2}',
   );
 });
 
-test("elements that differ only in nested lists keep their fields, unless the parser sorts them", () => {
+test("elements that differ only in nested lists keep their fields, unless the parser sorts them", async () => {
   const stored = '{"list":[{"list":[2],"extra":"a"},{"list":[1],"extra":"b"}]}';
   const change = withList((list) => list.slice(1));
-  expect(updated(stored, change, stripping)).toBe('{"list":[{"list":[1],"extra":"b"}]}');
-  expect(() =>
+  expect(await updated(stored, change, stripping)).toBe('{"list":[{"list":[1],"extra":"b"}]}');
+  await expect(
     updated(
       stored,
       change,
       listParser((list) => list.toReversed()),
     ),
-  ).toThrow("also converts");
+  ).rejects.toThrow("also converts");
 });
 
-test("elements that differ only in nested lists change beside a default, but not after a sort by a renamed field", () => {
+test("elements that differ only in nested lists change beside a default, but not after a sort by a renamed field", async () => {
   const change = withList((list) => list.slice(1));
-  expect(updated('{"list":[{"list":[2],"extra":"a"},{"list":[1],"extra":"b"}]}', change, withDefault)).toBe(
-    '{"list":[{"list":[1],"extra":"b","n":5}]}',
-  );
+  expect(
+    await updated('{"list":[{"list":[2],"extra":"a"},{"list":[1],"extra":"b"}]}', change, withDefault),
+  ).toBe('{"list":[{"list":[1],"extra":"b","n":5}]}');
   const sorting = listParser((list) => list.map(({ id = 0, n = 0 }) => ({ n, key: id })).toReversed());
   const stored = '{"list":[{"id":1,"n":0,"extra":"a"},{"id":2,"n":0,"extra":"b"}]}';
-  expect(() => updated(stored, change, sorting)).toThrow("also converts");
+  await expect(updated(stored, change, sorting)).rejects.toThrow("also converts");
 });
 
 test.each<[string, (members: Members) => unknown]>([
   ["moves, and its spread takes its place", ({ a, b }) => ({ a: { ...a, n: 3 }, b, former: a })],
   ["is merged with another", ({ a: one, b: other }) => ({ a: { ...one, ...other } })],
-])("an update is refused if an object with dropped fields %s", (_, change) => {
+])("an update is refused if an object with dropped fields %s", async (_, change) => {
   const stored = '{"a":{"n":1,"extra":"a"},"b":{"n":2,"extra":"b"}}';
-  expect(() => updated(stored, withMembers(change), stripping)).toThrow("fields that the parser drops");
+  await expect(updated(stored, withMembers(change), stripping)).rejects.toThrow(
+    "fields that the parser drops",
+  );
 });
 
 test.each([undefined, stripping])(
   "spread elements keep the large numbers of their objects and lists",
-  (parser) => {
+  async (parser) => {
     const stored = `{"list":[{"owner":{"id":${first}}},{"list":[${first}]},{"list":[{"id":${second}}]}]}`;
     const change: Change = ({ list }) => {
       const [owned, numbers, rows] = list as { owner: Row; list: unknown[] }[];
@@ -274,77 +288,116 @@ test.each([undefined, stripping])(
         ],
       };
     };
-    expect(updated(stored, change, parser)).toBe(
+    expect(await updated(stored, change, parser)).toBe(
       `{"list":[{"owner":{"id":${first},"n":1}},{"list":[${first},2]},{"list":[{"id":${second}},3]}]}`,
     );
   },
 );
 
-test("a copy of a large number is refused, and one of a double is not", () => {
+test("a copy of a large number is refused, and one of a double is not", async () => {
   const copying: Change = (value) => ({ ...value, n: value.id });
-  expect(() => updated(`{"id":${first}}`, copying)).toThrow("the digits of large numbers");
-  expect(updated('{"id":0.10000000000000001}', copying)).toBe('{"id":0.10000000000000001,"n":0.1}');
+  await expect(updated(`{"id":${first}}`, copying)).rejects.toThrow("the digits of large numbers");
+  expect(await updated('{"id":0.10000000000000001}', copying)).toBe('{"id":0.10000000000000001,"n":0.1}');
 });
 
-test("neither the document nor an object that its name identifies has a mark", () => {
-  const Value = new TextEncoder().encode(`{"extra":1,"db":{"id":${first}}}`);
-  const value = editValue(jsonCodec(stripping), { Key: "k", Value }).value as Members;
-  expect([value, value["db"]!].map((one) => Reflect.ownKeys(one))).toEqual([["db"], ["id"]]);
+const pair = '{"n":1,"extra":"a"},{"n":2,"extra":"b"}';
+const isFirst = (row: Row): boolean => isDeepStrictEqual(row, { n: 1 });
+
+test.each<[string, (list: Row[]) => Row[], string]>([
+  ["removes an element", (list) => list.filter((row) => !isFirst(row)), '{"n":2,"extra":"b"}'],
+  ["adds one unless present", (list) => (list.some(isFirst) ? list : [...list, { n: 1 }]), pair],
+  ["adds a new one", (list) => [...list, { n: 3 }], `${pair},{"n":3}`],
+  [
+    "changes one in place",
+    (list) => list.map((row) => (isFirst(row) ? Object.assign(row, { n: 3 }) : row)),
+    '{"n":3,"extra":"a"},{"n":2,"extra":"b"}',
+  ],
+])("a change that %s runs once, and can compare deeply", async (_, change, expected) => {
+  const counted = mock(change);
+  expect(await updated(`{"list":[${pair}]}`, withList(counted), stripping)).toBe(`{"list":[${expected}]}`);
+  expect(counted).toHaveBeenCalledTimes(1);
 });
 
-test("elements with defaults change in place", () => {
+test.each<[string, (list: Row[]) => object[]]>([
+  ["which one it spreads", (list) => list.map((row) => (isFirst(row) ? { ...row, n: 3 } : row))],
+  ["a flag", (list) => list.map((row) => ({ ...row, isFirst: isFirst(row) }))],
+  ["which one it removes", (list) => list.filter((row) => !isFirst(row)).map((row) => ({ ...row, n: 3 }))],
+])("a change with a spread is refused if a deep comparison decides %s", async (_, change) => {
+  await expect(updated(`{"list":[${pair}]}`, withList(change), stripping)).rejects.toThrow(
+    "different results",
+  );
+});
+
+test("a change with a spread may add values and names that vary", async () => {
+  let count = 10;
+  const stamping = withList((list) => list.map((row) => ({ ...row, id: (count += 1), [`k${count}`]: true })));
+  expect(await updated('{"list":[{"id":1,"extra":"a"}]}', stamping, stripping)).toBe(
+    '{"list":[{"id":12,"extra":"a","k12":true}]}',
+  );
+});
+
+test("spreads that exchange their values keep their own fields", async () => {
+  const exchanging = withList((list) => list.map((row) => ({ ...row, n: 3 - row.n! })));
+  expect(await updated(`{"list":[${pair}]}`, exchanging, stripping)).toBe(
+    '{"list":[{"n":2,"extra":"a"},{"n":1,"extra":"b"}]}',
+  );
+});
+
+test("elements with defaults change in place", async () => {
   const change = withList((list) => [...list.map((row) => Object.assign(row, { n: 7 })), { id: 3 }]);
   expect(
-    updated(`{"list":[{"id":${first},"extra":[]},{"id":2,"n":5,"extra":"b"}]}`, change, withDefault),
+    await updated(`{"list":[{"id":${first},"extra":[]},{"id":2,"n":5,"extra":"b"}]}`, change, withDefault),
   ).toBe(`{"list":[{"id":${first},"extra":[],"n":7},{"id":2,"n":7,"extra":"b"},{"id":3}]}`);
 });
 
-test("an element that the parser puts in the place of another gets nothing of it", () => {
+test("an element that the parser puts in the place of another gets nothing of it", async () => {
   const replacing = listParser(() => [{ id: 9, n: 1 }]);
   const change = withList((list) => list.map((row) => Object.assign(row, { n: 3 })));
-  expect(() => updated('{"list":[{"id":1,"n":1,"extra":"a"}]}', change, replacing)).toThrow("also converts");
+  await expect(updated('{"list":[{"id":1,"n":1,"extra":"a"}]}', change, replacing)).rejects.toThrow(
+    "also converts",
+  );
 });
 
-test("a field that the parser drops from only some elements stays", () => {
+test("a field that the parser drops from only some elements stays", async () => {
   const partly = (value: unknown): unknown => ({
     list: (value as Document).list.map(({ id, n }) => (id === 1 ? { id } : { id, n })),
   });
   const stored = '{"list":[{"id":1,"n":8},{"id":2,"n":9}]';
-  expect(updated(`${stored}}`, setN, partly)).toBe(`${stored},"n":2}`);
+  expect(await updated(`${stored}}`, setN, partly)).toBe(`${stored},"n":2}`);
 });
 
-test("elements that the parser converts or filters, and that hide nothing, change freely", () => {
+test("elements that the parser converts or filters, and that hide nothing, change freely", async () => {
   const change = withList((list) => list.map((row) => ({ ...row, n: 0 })));
   const filtering = (value: unknown): unknown => negated({ list: (value as Document).list.slice(1) });
-  expect(updated('{"list":[{"id":1,"n":1},{"id":2,"n":2}]}', change, filtering)).toBe(
+  expect(await updated('{"list":[{"id":1,"n":1},{"id":2,"n":2}]}', change, filtering)).toBe(
     '{"list":[{"id":-2,"n":0}]}',
   );
 });
 
-test("the other dropped fields stay beside one that the parser renames", () => {
+test("the other dropped fields stay beside one that the parser renames", async () => {
   const renaming = (value: unknown): unknown => ({ n: (value as { old?: number }).old ?? (value as Row).n });
-  expect(updated('{"old":1,"extra":"a"}', setN, renaming)).toBe('{"extra":"a","n":2}');
+  expect(await updated('{"old":1,"extra":"a"}', setN, renaming)).toBe('{"extra":"a","n":2}');
 
   const fields = Array.from({ length: 40 }, (_, at) => `"extra${at}":0`).join();
-  expect(() => updated(`{"old":1,${fields}}`, setN, renaming)).toThrow("read the update differently");
+  await expect(updated(`{"old":1,${fields}}`, setN, renaming)).rejects.toThrow("read the update differently");
 });
 
-test("a parser whose results vary loses no dropped field", () => {
+test("a parser whose results vary loses no dropped field", async () => {
   let count = 0;
   const counting = (value: unknown): unknown => ({ ...(stripping(value) as Row), id: (count += 1) });
-  expect(() => updated('{"n":1,"extra":"a"}', setN, counting)).toThrow("read the update differently");
-  expect(updated('{"n":1.0,"id":0}', setN, counting)).toMatch(/^\{"n":2,"id":\d+\}$/u);
+  await expect(updated('{"n":1,"extra":"a"}', setN, counting)).rejects.toThrow("read the update differently");
+  expect(await updated('{"n":1.0,"id":0}', setN, counting)).toMatch(/^\{"n":2,"id":\d+\}$/u);
 });
 
-test("a field that the parser deletes does not return", () => {
+test("a field that the parser deletes does not return", async () => {
   const deleting = (value: unknown): unknown => {
     delete (value as Row).id;
     return stripping(value);
   };
-  expect(updated('{"id":1,"extra":1}', setN, deleting)).toBe('{"extra":1,"n":2}');
+  expect(await updated('{"id":1,"extra":1}', setN, deleting)).toBe('{"extra":1,"n":2}');
 });
 
-test("an entry that the caller deletes from the parser's Map does not return", () => {
+test("an entry that the caller deletes from the parser's Map does not return", async () => {
   const toMap = (value: unknown): unknown => new Map(Object.entries(value as object));
-  expect(updated('{"a":1,"b":2}', () => ({ b: 2 }), toMap)).toBe('{"b":2}');
+  expect(await updated('{"a":1,"b":2}', () => ({ b: 2 }), toMap)).toBe('{"b":2}');
 });

@@ -2,8 +2,8 @@ import type { KvCodec, Parser } from "./types.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { isSameValue } from "../../lib/collections/same-value.ts";
 import { linkToStored } from "./json-links.ts";
-import { Origins } from "./json-origins.ts";
-import { newIntern, toTree } from "./json-tree.ts";
+import { findOwners, isSameResult, Origins } from "./json-origins.ts";
+import { compact, newIntern, toTree } from "./json-tree.ts";
 import { droppedNames, keepUnseen } from "./json-update.ts";
 import { ConsulError } from "../errors.ts";
 
@@ -42,8 +42,10 @@ export const bytesCodec: KvCodec<Uint8Array> = {
 interface Edit<T> {
   readonly value: T;
   readonly encode: (changed: T) => Uint8Array;
+  /** Begins a second edit, which recognizes spreads, after `encode` has refused `changed`. */
+  readonly repeat?: ((changed: T) => Edit<T>) | undefined;
   /** Must precede the value's return to the caller. */
-  readonly end?: (() => void) | undefined;
+  readonly end?: () => void;
 }
 
 /** A codec whose values may lack parts of the stored bytes. */
@@ -56,37 +58,49 @@ export function jsonCodec<T>(parser: Parser<T> = (value) => value as T): LossyCo
   const parse = (value: unknown): T => (typeof parser === "function" ? parser(value) : parser.parse(value));
   const reread = (text: string): unknown => parseJson(jsonOf(parse(parseJson(text))));
 
+  /** `firstJson` is the result of the first edit, if this is the second. */
+  const editTrees = (bytes: Uint8Array, firstJson?: string): Edit<T> => {
+    const text = decoder.decode(bytes);
+    const [parsed, intern] = [parseJson(text), newIntern()];
+    // Each tree is built before the next step can change its objects.
+    const stored = toTree(parsed, text, intern);
+    const value = parse(parsed);
+    const seen = toTree(value, jsonOf(value), intern);
+    linkToStored(seen, stored, intern);
+    const owners = findOwners(seen);
+    const untraced = firstJson === undefined ? owners : new Set<never>();
+    const marks = new Origins(owners.difference(untraced));
+
+    const encode = (changed: T): Uint8Array => {
+      const wanted = toTree(changed, jsonOf(changed), intern);
+      const origins = marks.find(wanted);
+      if (firstJson !== undefined && !isSameResult(toTree(undefined, firstJson, intern), wanted, seen)) {
+        throw new Error(
+          "two runs of the change gave different results: change objects in place, without a spread",
+        );
+      }
+      const merge: Merge = (keeps) => keepUnseen({ stored, seen, wanted, origins, untraced }, keeps);
+      const merged = merge(() => true);
+      if (merged === wanted.source) return rewrite(bytes, merged);
+
+      const expected = reread(wanted.source);
+      const isFaithful = (json: string): boolean => isSameValue(reread(json), expected);
+      return rewrite(
+        bytes,
+        isFaithful(merged) ? merged : withoutRenamed(droppedNames(seen), merge, isFaithful),
+      );
+    };
+    const repeat = untraced.size === 0 ? undefined : (changed: T) => editTrees(bytes, jsonOf(changed));
+    return { value, encode, repeat, end: () => marks.unmark() };
+  };
+
   return {
     edit: (bytes) => {
       const text = decoder.decode(bytes);
-      const plain = parse(parseJson(text));
-      if (jsonOf(plain) === text) {
-        return { value: plain, encode: (changed) => rewrite(bytes, jsonOf(changed)) };
-      }
-
-      const [parsed, intern] = [parseJson(text), newIntern()];
-      // Each tree is built before the next step can change its objects.
-      const stored = toTree(parsed, text, intern);
-      const value = parse(parsed);
-      const seen = toTree(value, jsonOf(value), intern);
-      linkToStored(seen, stored, intern);
-      const marks = new Origins(seen);
-
-      const encode = (changed: T): Uint8Array => {
-        const wanted = toTree(changed, jsonOf(changed), intern);
-        const origins = marks.find(wanted);
-        const merge: Merge = (keeps) => keepUnseen({ stored, seen, wanted, origins }, keeps);
-        const merged = merge(() => true);
-        if (merged === wanted.source) return rewrite(bytes, merged);
-
-        const expected = reread(wanted.source);
-        const isFaithful = (json: string): boolean => isSameValue(reread(json), expected);
-        return rewrite(
-          bytes,
-          isFaithful(merged) ? merged : withoutRenamed(droppedNames(seen), merge, isFaithful),
-        );
-      };
-      return { value, encode, end: () => marks.unmark() };
+      const value = parse(parseJson(text));
+      const json = jsonOf(value);
+      if (json !== text && json !== compact(text)) return editTrees(bytes);
+      return { value, encode: (changed) => rewrite(bytes, jsonOf(changed)) };
     },
     encode: (value) => {
       const text = JSON.stringify(value) as string | undefined;
@@ -138,18 +152,40 @@ function parseJson(text: string): unknown {
   }
 }
 
-/** Throws `INVALID_VALUE`. So does the result's `encode`, if the new value would lose a part of the stored one. */
-export function editValue<T>(codec: LossyCodec<T>, pair: Stored): Edit<T> {
-  const edit = orInvalid(pair.Key, () => codec.edit?.(pair.Value));
-  return {
-    value: edit === undefined ? decodeValue(codec, pair) : edit.value,
-    end: edit?.end,
-    encode: (changed) => {
-      // A value that cannot be encoded is the caller's error.
-      const encoded = codec.encode(changed);
-      return orInvalid(pair.Key, () => edit?.encode(changed)) ?? encoded;
-    },
-  };
+type Change<T> = (value: T | undefined) => T | undefined | Promise<T | undefined>;
+
+/** Has no bytes, and the stored value, if the change leaves the key as it is. */
+interface Changed<T> {
+  readonly value: T | undefined;
+  readonly bytes?: Uint8Array;
+}
+
+/** Throws `INVALID_VALUE` if the stored value is invalid, or if the new one would lose a part of it. */
+export async function changeValue<T>(
+  codec: LossyCodec<T>,
+  pair: Stored | undefined,
+  change: Change<T>,
+): Promise<Changed<T>> {
+  const edit = pair && orInvalid(pair.Key, () => codec.edit?.(pair.Value));
+  const stored = edit === undefined ? pair && decodeValue(codec, pair) : edit.value;
+  const value = await change(stored);
+  if (value === undefined) return { value: stored };
+
+  // A value that cannot be encoded is the caller's error.
+  const bytes = codec.encode(value);
+  if (pair === undefined || edit === undefined) return { value, bytes };
+  try {
+    return { value, bytes: orInvalid(pair.Key, () => edit.encode(value)) };
+  } catch (refusal) {
+    const second = orInvalid(pair.Key, () => edit.repeat?.(value));
+    try {
+      const again = second && (await change(second.value));
+      if (second === undefined || again === undefined) throw refusal;
+      return { value: again, bytes: orInvalid(pair.Key, () => second.encode(again)) };
+    } finally {
+      second?.end?.();
+    }
+  }
 }
 
 /** Throws `INVALID_VALUE`. */

@@ -2,34 +2,50 @@
  * Tells a copy of an object, such as `{ ...user, age }`, from a new object with the same fields.
  *
  * An object with a part that its reader cannot see gets a property under a symbol of its own. A spread and
- * `Object.assign` copy it, and JSON ignores it.
+ * `Object.assign` copy it, and JSON ignores it. A deep comparison sees it, so a change first runs without marks, and
+ * runs again with them only if an owner is uncertain.
  */
 import { isRounded, walk, type JsonNode } from "./json-tree.ts";
+
+/** Returns the objects that have such a part, unless their place identifies them. */
+export function findOwners(seen: JsonNode): Set<JsonNode> {
+  const nodes = walk(seen);
+  const byObject = Map.groupBy(nodes, ({ object }) => object);
+  const rounded = withRoundedNumbers(nodes);
+  const owners = nodes.flatMap((parent) =>
+    [...parent.children.values()].filter((node) => needsMark(node, parent, rounded)),
+  );
+  return new Set(owners.filter(({ object }) => object !== undefined && byObject.get(object)?.length === 1));
+}
+
+/** Tests whether two results of a change differ only by strings and numbers that are new, such as the time. */
+export function isSameResult(unmarked: JsonNode, marked: JsonNode, seen: JsonNode): boolean {
+  const known = new Set(walk(seen).map(({ text }) => text)).union(new Set(["true", "false", "null"]));
+  const agree = (one: JsonNode | undefined, other: JsonNode): boolean => {
+    if (one?.kind !== other.kind || one.children.size !== other.children.size) return false;
+    if (one.text === other.text) return true;
+    if (other.kind === "scalar") return !known.has(other.text);
+    // A name that the first result lacks is new too, such as a random ID.
+    const renamed = one.children.entries().filter(([name]) => !other.children.has(name));
+    return other.children
+      .entries()
+      .every(([name, child]) => agree(one.children.get(name) ?? renamed.next().value?.[1], child));
+  };
+  return agree(unmarked, marked);
+}
 
 export class Origins {
   readonly #marked = new Map<symbol, JsonNode>();
   /** The marked objects and their known copies. */
   readonly #holders: JsonNode[] = [];
 
-  /** Marks no object whose place identifies it, and no frozen one. */
-  constructor(seen: JsonNode) {
-    const nodes = walk(seen);
-    const byObject = Map.groupBy(nodes, ({ object }) => object);
-    const rounded = withRoundedNumbers(nodes);
-    for (const parent of nodes) {
-      for (const node of parent.children.values()) {
-        if (
-          node.object === undefined ||
-          byObject.get(node.object)?.length !== 1 ||
-          !needsMark(node, parent, rounded)
-        ) {
-          continue;
-        }
-        const mark = Symbol("origin");
-        Reflect.set(node.object, mark, true);
-        this.#marked.set(mark, node);
-        this.#holders.push(node);
-      }
+  /** A frozen object gets no mark. */
+  constructor(owners: Iterable<JsonNode>) {
+    for (const node of owners) {
+      const mark = Symbol("origin");
+      Reflect.set(node.object ?? {}, mark, true);
+      this.#marked.set(mark, node);
+      this.#holders.push(node);
     }
   }
 

@@ -32,6 +32,11 @@ const noChildren: ReadonlyMap<string, JsonNode> = new Map();
 const keepDigits = (_: string, value: unknown, context?: { source?: string }): unknown =>
   typeof value === "number" ? JSON.rawJSON(context?.source ?? "") : value;
 
+/** Removes the white space of valid JSON, and keeps the digits of its numbers. */
+export function compact(json: string): string {
+  return JSON.stringify(JSON.parse(json, keepDigits));
+}
+
 /** Only trees of one `intern` are comparable. */
 export function toTree(value: unknown, json: string, intern: Intern): JsonNode {
   return toNode(value, JSON.parse(json, keepDigits), intern);

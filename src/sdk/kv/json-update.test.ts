@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { testSeeds } from "../../../test/support/seed.ts";
 import { seededRng } from "../../lib/rng.ts";
-import { editValue, jsonCodec } from "./codecs.ts";
+import { changeValue, jsonCodec } from "./codecs.ts";
 
 /** The parser drops `secret`. All `id`s round to the same number. */
 interface User {
@@ -58,26 +58,30 @@ const parser = (value: unknown): User =>
 const parseExactly = (text: string): User =>
   JSON.parse(text, (name, one: unknown, { source }) => (name === "id" ? source : one)) as User;
 
-test.each(testSeeds(3))("an update moves no data to another element, and loses none (seed %d)", (seed) => {
-  let accepted = 0;
-  for (let round = 0; round < 100; round += 1) {
-    const newDraw = (salt: number): Draw => {
-      const rng = seededRng(seed * 1_000 + round * 2 + salt);
-      return (count) => rng.below(count);
-    };
-    const stored = storedUser(newDraw(0), { next: 0 });
-    const edit = editValue(jsonCodec(parser), { Key: "k", Value: new TextEncoder().encode(stored) });
-    const wanted = change(edit.value, newDraw(1));
+test.each(testSeeds(3))(
+  "an update moves no data to another element, and loses none (seed %d)",
+  async (seed) => {
+    let accepted = 0;
+    for (let round = 0; round < 100; round += 1) {
+      const newDraw = (salt: number): Draw => {
+        const rng = seededRng(seed * 1_000 + round * 2 + salt);
+        return (count) => rng.below(count);
+      };
+      const stored = storedUser(newDraw(0), { next: 0 });
+      const pair = { Key: "k", Value: new TextEncoder().encode(stored) };
 
-    let written: Uint8Array;
-    try {
-      written = edit.encode(wanted);
-    } catch (error) {
-      expect(error).toMatchObject({ code: "INVALID_VALUE" });
-      continue;
+      let written: Uint8Array | undefined;
+      try {
+        written = (await changeValue(jsonCodec(parser), pair, (user) => change(user!, newDraw(1)))).bytes;
+      } catch (error) {
+        expect(error).toMatchObject({ code: "INVALID_VALUE" });
+        continue;
+      }
+      accepted += 1;
+      expect(parseExactly(new TextDecoder().decode(written))).toEqual(
+        change(parseExactly(stored), newDraw(1)),
+      );
     }
-    accepted += 1;
-    expect(parseExactly(new TextDecoder().decode(written))).toEqual(change(parseExactly(stored), newDraw(1)));
-  }
-  expect(accepted).toBeGreaterThan(40);
-});
+    expect(accepted).toBeGreaterThan(40);
+  },
+);

@@ -15,6 +15,8 @@ interface Versions {
   readonly wanted: JsonNode;
   /** The seen objects that each object of `wanted` is, or was spread from. */
   readonly origins: ReadonlyMap<JsonNode, readonly JsonNode[]>;
+  /** The seen objects whose spreads `origins` omits. */
+  readonly untraced: ReadonlySet<JsonNode>;
 }
 
 function refuse(part: string): never {
@@ -38,17 +40,15 @@ export function keepUnseen(roots: Versions, keeps: (name: string) => boolean): s
   const kept = new Set<JsonNode | undefined>();
   const added: JsonNode[] = [];
 
+  /** Tests whether another copy, or the original in a new place, may have an equal claim to the parts of `place`. */
+  const isContested = (wanted: JsonNode, place: JsonNode): boolean =>
+    roots.untraced.has(place) || (hasDropped(place) && roots.origins.get(wanted)?.includes(place) === true);
+
   /** `place` is the seen value of the same name, or an equal element. `isOwned` says that its parent is certain. */
   const render = (wanted: JsonNode, place: JsonNode | undefined, isOwned: boolean): string => {
     const isRoot = wanted === roots.wanted;
     const own = sameObject(wanted);
-    // Another copy, or the original in a new place, has an equal claim to the dropped fields.
-    if (
-      own === undefined &&
-      place &&
-      hasDropped(place) &&
-      roots.origins.get(wanted)?.includes(place) === true
-    ) {
+    if (own === undefined && place?.kind === wanted.kind && isContested(wanted, place)) {
       refuse("fields that the parser drops");
     }
     const seen =
