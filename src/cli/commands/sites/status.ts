@@ -37,7 +37,8 @@ Certificate is the time until the next one expires, of the mesh's CA and the age
 "?" marks what could not be read, and "-" what a site does not have.
 
 The token needs operator:read, agent:read, and read on all nodes and services. Roll-outs need read on the keys
-under _rollouts/, and do not affect a status. The command ends within -timeout, plus any name lookups.`,
+_rollouts/PREFIX/.rollout and _rollouts/PREFIX/.history, and do not affect a status. The command ends within -timeout,
+plus any name lookups.`,
   exitCodes: { 0: "all sites answered, healthy or not", 1: "a site did not answer, or an error" },
   flags: { ...sitesFlags, format: formatFlag },
   run: async (context) => {
