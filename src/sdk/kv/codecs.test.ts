@@ -1,5 +1,6 @@
 import { expect, mock, test } from "bun:test";
 import { isDeepStrictEqual } from "node:util";
+import { rejection } from "../../lib/testing/rejection.ts";
 import { changeValue, jsonCodec } from "./codecs.ts";
 
 interface Row {
@@ -100,7 +101,7 @@ test.each<[string, string, (list: Row[]) => Row[]]>([
   ["one of two that look the same is removed", `${first},${second}`, (list) => list.slice(1)],
   ["elements with unknown fields change", '{"n":1,"extra":1},{"n":2}', () => [{ n: 3 }, { n: 4 }]],
 ])("an update is refused if %s", async (_, list, change) => {
-  await expect(updated(`{"list":[${list}]}`, withList(change), stripping)).rejects.toThrow(
+  expect(await rejection(updated(`{"list":[${list}]}`, withList(change), stripping))).toThrow(
     expect.objectContaining({ code: "INVALID_VALUE" }) as Error,
   );
 });
@@ -126,7 +127,7 @@ test("a field that the parser renames does not return", async () => {
 });
 
 test("an update refuses a document with invalid UTF-8", async () => {
-  await expect(updated(Uint8Array.of(0x22, 0xff, 0x22), (value) => value)).rejects.toThrow(
+  expect(await rejection(updated(Uint8Array.of(0x22, 0xff, 0x22), (value) => value))).toThrow(
     "invalid value of k",
   );
 });
@@ -167,7 +168,7 @@ test.each<[string, string, unknown]>([
   ["copied to another name", owner, { former: { n: 1 } }],
   ["part of a replaced one", '{"owner":{"n":1,"login":{"extra":"a"}}}', { owner: { n: 2, login: {} } }],
 ])("an update is refused if an object with dropped fields is %s", async (_, stored, wanted) => {
-  await expect(updated(stored, () => wanted, stripping)).rejects.toThrow(
+  expect(await rejection(updated(stored, () => wanted, stripping))).toThrow(
     "keep, spread or change their object",
   );
 });
@@ -224,13 +225,15 @@ test.each<[string, (list: Row[]) => Row[], string]>([
 
 test("a list whose elements the parser converts entirely stays as it is, or the update is refused", async () => {
   expect(await updated(rows, setN, negated)).toBe(`${rows.slice(0, -1)},"n":2}`);
-  await expect(
-    updated(
-      rows,
-      withList((list) => list.slice(1)),
-      negated,
+  expect(
+    await rejection(
+      updated(
+        rows,
+        withList((list) => list.slice(1)),
+        negated,
+      ),
     ),
-  ).rejects.toThrow("that it also converts");
+  ).toThrow("that it also converts");
 });
 
 const withDefault = listParser((list) => list.map((row) => ({ ...row, n: row.n ?? 5 })));
@@ -245,13 +248,15 @@ test("elements that differ only in nested lists keep their fields, unless the pa
   const stored = '{"list":[{"list":[2],"extra":"a"},{"list":[1],"extra":"b"}]}';
   const change = withList((list) => list.slice(1));
   expect(await updated(stored, change, stripping)).toBe('{"list":[{"list":[1],"extra":"b"}]}');
-  await expect(
-    updated(
-      stored,
-      change,
-      listParser((list) => list.toReversed()),
+  expect(
+    await rejection(
+      updated(
+        stored,
+        change,
+        listParser((list) => list.toReversed()),
+      ),
     ),
-  ).rejects.toThrow("also converts");
+  ).toThrow("also converts");
 });
 
 test("elements that differ only in nested lists change beside a default, but not after a sort by a renamed field", async () => {
@@ -261,7 +266,7 @@ test("elements that differ only in nested lists change beside a default, but not
   ).toBe('{"list":[{"list":[1],"extra":"b","n":5}]}');
   const sorting = listParser((list) => list.map(({ id = 0, n = 0 }) => ({ n, key: id })).toReversed());
   const stored = '{"list":[{"id":1,"n":0,"extra":"a"},{"id":2,"n":0,"extra":"b"}]}';
-  await expect(updated(stored, change, sorting)).rejects.toThrow("also converts");
+  expect(await rejection(updated(stored, change, sorting))).toThrow("also converts");
 });
 
 test.each<[string, (members: Members) => unknown]>([
@@ -269,7 +274,7 @@ test.each<[string, (members: Members) => unknown]>([
   ["is merged with another", ({ a: one, b: other }) => ({ a: { ...one, ...other } })],
 ])("an update is refused if an object with dropped fields %s", async (_, change) => {
   const stored = '{"a":{"n":1,"extra":"a"},"b":{"n":2,"extra":"b"}}';
-  await expect(updated(stored, withMembers(change), stripping)).rejects.toThrow(
+  expect(await rejection(updated(stored, withMembers(change), stripping))).toThrow(
     "fields that the parser drops",
   );
 });
@@ -296,7 +301,7 @@ test.each([undefined, stripping])(
 
 test("a copy of a large number is refused, and one of a double is not", async () => {
   const copying: Change = (value) => ({ ...value, n: value.id });
-  await expect(updated(`{"id":${first}}`, copying)).rejects.toThrow("the digits of large numbers");
+  expect(await rejection(updated(`{"id":${first}}`, copying))).toThrow("the digits of large numbers");
   expect(await updated('{"id":0.10000000000000001}', copying)).toBe('{"id":0.10000000000000001,"n":0.1}');
 });
 
@@ -323,7 +328,7 @@ test.each<[string, (list: Row[]) => object[]]>([
   ["a flag", (list) => list.map((row) => ({ ...row, isFirst: isFirst(row) }))],
   ["which one it removes", (list) => list.filter((row) => !isFirst(row)).map((row) => ({ ...row, n: 3 }))],
 ])("a change with a spread is refused if a deep comparison decides %s", async (_, change) => {
-  await expect(updated(`{"list":[${pair}]}`, withList(change), stripping)).rejects.toThrow(
+  expect(await rejection(updated(`{"list":[${pair}]}`, withList(change), stripping))).toThrow(
     "different results",
   );
 });
@@ -353,7 +358,7 @@ test("elements with defaults change in place", async () => {
 test("an element that the parser puts in the place of another gets nothing of it", async () => {
   const replacing = listParser(() => [{ id: 9, n: 1 }]);
   const change = withList((list) => list.map((row) => Object.assign(row, { n: 3 })));
-  await expect(updated('{"list":[{"id":1,"n":1,"extra":"a"}]}', change, replacing)).rejects.toThrow(
+  expect(await rejection(updated('{"list":[{"id":1,"n":1,"extra":"a"}]}', change, replacing))).toThrow(
     "also converts",
   );
 });
@@ -379,13 +384,17 @@ test("the other dropped fields stay beside one that the parser renames", async (
   expect(await updated('{"old":1,"extra":"a"}', setN, renaming)).toBe('{"extra":"a","n":2}');
 
   const fields = Array.from({ length: 40 }, (_, at) => `"extra${at}":0`).join();
-  await expect(updated(`{"old":1,${fields}}`, setN, renaming)).rejects.toThrow("read the update differently");
+  expect(await rejection(updated(`{"old":1,${fields}}`, setN, renaming))).toThrow(
+    "read the update differently",
+  );
 });
 
 test("a parser whose results vary loses no dropped field", async () => {
   let count = 0;
   const counting = (value: unknown): unknown => ({ ...(stripping(value) as Row), id: (count += 1) });
-  await expect(updated('{"n":1,"extra":"a"}', setN, counting)).rejects.toThrow("read the update differently");
+  expect(await rejection(updated('{"n":1,"extra":"a"}', setN, counting))).toThrow(
+    "read the update differently",
+  );
   expect(await updated('{"n":1.0,"id":0}', setN, counting)).toMatch(/^\{"n":2,"id":\d+\}$/u);
 });
 
