@@ -179,6 +179,16 @@ describeInBrowser("a key history without values", () => {
     expect(problems).toEqual([]);
   });
 
+  test("a folder's deletion skips the names that are not UTF-8, although they read alike", async () => {
+    await fill("gbk/", 70, 1);
+    for (const name of ["%C4%E3", "%BA%C3"]) await write(`gbk/${name}`, "x");
+    const dialog = await askToDelete((await open("kv")).page, "kv/gbk/");
+    await dialog.getByText("72 keys").waitFor();
+    await button(dialog, "Delete").click();
+    await dialog.getByText(/2 skipped|two operations/u).waitFor();
+    expect(await root.json<string[]>("GET kv/gbk/?keys")).toHaveLength(2);
+  });
+
   test("a deletion's dialog says that Consul needs several parts", async () => {
     await fill("parts/", 130, 1);
     const { page } = await open("kv");

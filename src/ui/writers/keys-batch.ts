@@ -155,17 +155,17 @@ async function* deleteAtOnce(
   steps: readonly KvStep[],
 ): AsyncGenerator<readonly KvOutcome[]> {
   for (let rest = steps; rest.length > 0;) {
-    const operations = rest.map(
-      ([{ key, expects = 0 }]) => ({ verb: "delete-cas", key, index: expects }) as const,
-    );
+    // A batch takes each key once, and names that are not UTF-8 can read alike.
+    const indexes = new Map(rest.map(([{ key, expects = 0 }]) => [key, expects]));
+    const operations = [...indexes].map(([key, index]) => ({ verb: "delete-cas", key, index }) as const);
     const errors = await sendBatch(agent, operations);
     if (errors.length === 0) return yield rest.map((step) => ({ step, refusal: undefined }));
 
-    const refusals = new Map(errors.map(({ OpIndex, What }) => [OpIndex, What]));
-    const refused = rest.flatMap((step, at) => (refusals.has(at) ? { step, refusal: refusals.get(at) } : []));
+    const refusals = new Map(errors.map(({ OpIndex, What }) => [operations[OpIndex]?.key, What]));
+    const refused = rest.filter(([{ key }]) => refusals.has(key));
     if (refused.length === 0) throw new ClientUseError([...refusals.values()].join("\n"));
-    yield refused;
-    rest = rest.filter((_, at) => !refusals.has(at));
+    yield refused.map((step) => ({ step, refusal: refusals.get(step[0].key) }));
+    rest = rest.filter(([{ key }]) => !refusals.has(key));
   }
 }
 
