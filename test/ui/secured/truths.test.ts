@@ -159,6 +159,16 @@ describeOnCluster("an object of config sync", () => {
     await shows(page.getByRole("dialog"), warning);
   });
 
+  test("is released by an empty mark", async () => {
+    const Description = "old [managed-by: platform]";
+    const { ID } = await root.json("PUT acl/policy", { Name: "tr-released", Description });
+    const page = await open(`dc1/acls/policies/${ID}`);
+    await page.getByLabel("Description").fill("old [managed-by: ]");
+    await click(page, "Save");
+    await shows(page, "Saved tr-released.");
+    expect(await root.json(`GET acl/policy/${ID}`)).toMatchObject({ Description: "old" });
+  });
+
   test("that is a binding rule does too", async () => {
     await createMethod("tr-synced");
     const rule = { AuthMethod: "tr-synced", BindType: "service", BindName: "web" };

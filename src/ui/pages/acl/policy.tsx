@@ -21,7 +21,8 @@ import type { Usage } from "./used-by.tsx";
 import { renderRules } from "../../model/acl/grants.ts";
 import { policy } from "../../writers/acl.ts";
 import { OwnerTag } from "../../parts/rows/owner-tag.tsx";
-import { splitMark, withMark } from "../../../client/config-sync/mark.ts";
+import { splitMark } from "../../../client/config-sync/mark.ts";
+import { withStoredMark } from "../../model/acl/description.ts";
 import { OwnerWarning } from "../../parts/external-source.tsx";
 
 const RuleEditor = lazy(async () => (await import("./rule-editor.tsx")).RuleEditor);
@@ -138,7 +139,7 @@ function PolicyForm({ row, users }: { readonly row: AclPolicy; readonly users?: 
     apply: (stored, { datacenters, ...fields }) => ({
       ...stored,
       ...fields,
-      Description: withMark(fields.Description, splitMark(stored.Description).owner),
+      Description: withStoredMark(fields.Description, stored),
       Datacenters: splitNames(datacenters),
     }),
     onCreated: ({ ID }) => router.go({ page: "accessItem", tab: "policies", id: ID }),

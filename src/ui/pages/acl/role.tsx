@@ -21,7 +21,8 @@ import type { Usage } from "./used-by.tsx";
 import { grantDraftOf, grantsOfDraft, renderGrants, renderStoredGrants } from "../../model/acl/grants.ts";
 import { role } from "../../writers/acl.ts";
 import { OwnerTag } from "../../parts/rows/owner-tag.tsx";
-import { splitMark, withMark } from "../../../client/config-sync/mark.ts";
+import { splitMark } from "../../../client/config-sync/mark.ts";
+import { withStoredMark } from "../../model/acl/description.ts";
 import { OwnerWarning } from "../../parts/external-source.tsx";
 
 const text = messages({
@@ -108,7 +109,7 @@ function RoleForm({ row, users }: { readonly row: AclRole; readonly users?: User
     apply: (stored, fields) => ({
       ...stored,
       ...grantsOfDraft(fields, parsing),
-      Description: withMark(fields.Description, splitMark(stored.Description).owner),
+      Description: withStoredMark(fields.Description, stored),
     }),
     onCreated: ({ ID }) => router.go({ page: "accessItem", tab: "roles", id: ID }),
   });

@@ -18,7 +18,8 @@ import { EditDialog } from "../../writes/edit-form.tsx";
 import { useEdit } from "../../writes/use-edit.ts";
 import { deletionOf } from "../../writes/resource.ts";
 import { bindingRule } from "../../writers/acl.ts";
-import { splitMark, withMark } from "../../../client/config-sync/mark.ts";
+import { splitMark } from "../../../client/config-sync/mark.ts";
+import { withStoredMark } from "../../model/acl/description.ts";
 import { OwnerWarning } from "../../parts/external-source.tsx";
 import { markedDescription } from "./marked-description.tsx";
 
@@ -153,7 +154,7 @@ function RuleDialog({ rule }: { readonly rule: AclBindingRule }): JSX.Element {
       ...stored,
       ...fields,
       ...binding,
-      Description: withMark(fields.Description, splitMark(stored.Description).owner),
+      Description: withStoredMark(fields.Description, stored),
     }),
   });
   const { binding } = edit.value;
