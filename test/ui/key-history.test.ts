@@ -189,6 +189,26 @@ describeInBrowser("a key history without values", () => {
     expect(await root.json<string[]>("GET kv/gbk/?keys")).toHaveLength(2);
   });
 
+  test("an import into another namespace shows the stored value until it is deleted", async () => {
+    await root.json("PUT namespace", { Name: "imports" });
+    await write("into/a?ns=imports", "stored");
+    const { page, problems } = await open("kv/into/");
+    await page.locator("main summary", { hasText: "Folder actions" }).first().click();
+    await button(page, "Import…").click();
+    const dialog = page.getByRole("dialog");
+    const buffer = Buffer.from(JSON.stringify([{ key: "into/a", namespace: "imports", value: btoa("new") }]));
+    await dialog.locator("[type=file]").setInputFiles({ name: "a.json", mimeType: "text/plain", buffer });
+    await dialog.getByLabel("imports").check();
+    await dialog.locator("summary", { hasText: "into/a" }).click();
+    await dialog.getByText(/From file|has changed meanwhile/u).waitFor();
+    expect(await dialog.innerText()).toContain("stored");
+
+    await root.json("DELETE kv/into/a?ns=imports");
+    await dialog.getByText("has changed meanwhile").waitFor();
+    expect(await dialog.innerText()).not.toContain("stored");
+    expect(problems).toEqual([]);
+  });
+
   test("a deletion's dialog says that Consul needs several parts", async () => {
     await fill("parts/", 130, 1);
     const { page } = await open("kv");

@@ -11,7 +11,7 @@ import { Batch, countSteps } from "./batch.tsx";
 import { Masked } from "../masked.tsx";
 import { usePlan } from "../use-plan.ts";
 import { Checkbox } from "./checkbox.tsx";
-import { readImportPlan, type ImportChoice } from "./import-plan.ts";
+import { readImportPlan, type ImportChoice, type ImportPlan } from "./import-plan.ts";
 import { text } from "./text.ts";
 
 const Replacement = lazy(async () => (await import("../edit/replacement.tsx")).Replacement);
@@ -87,7 +87,7 @@ export function ImportDialog({ prefix }: { readonly prefix: string }): JSX.Eleme
       {groups.map(({ namespace, rows }) => (
         <section key={namespace}>
           {namesNamespaces ? <h3>{words.inNamespace(namespace || router.namespace || "default")}</h3> : null}
-          <Preview rows={rows} />
+          <Preview namespace={namespace} rows={rows} />
         </section>
       ))}
     </Batch>
@@ -135,7 +135,7 @@ function Placement({
 }
 
 /** Lists the new, changed, expired and unchanged keys. */
-function Preview({ rows }: { readonly rows: readonly ImportRow[] }): JSX.Element {
+function Preview({ namespace, rows }: ImportPlan["groups"][number]): JSX.Element {
   const words = useText(text);
   const { language } = useUi();
 
@@ -157,7 +157,12 @@ function Preview({ rows }: { readonly rows: readonly ImportRow[] }): JSX.Element
               {some.slice(0, rowsMax).map(({ entry, present }) => (
                 <li key={entry.key}>
                   {kind === "changed" ? (
-                    <Change name={describe(entry, present)} entry={entry} present={present} />
+                    <Change
+                      name={describe(entry, present)}
+                      namespace={namespace}
+                      entry={entry}
+                      present={present}
+                    />
                   ) : (
                     describe(entry, present)
                   )}
@@ -175,9 +180,13 @@ function Preview({ rows }: { readonly rows: readonly ImportRow[] }): JSX.Element
 /** Diff of one key, computed when expanded. */
 function Change({
   name,
+  namespace,
   entry,
   present,
-}: Pick<ImportRow, "entry" | "present"> & { readonly name: string }): JSX.Element {
+}: Pick<ImportRow, "entry" | "present"> & {
+  readonly name: string;
+  readonly namespace: string;
+}): JSX.Element {
   const words = useText(text);
   const [isOpen, setOpen] = useState(false);
   return (
@@ -185,7 +194,12 @@ function Change({
       <summary>{name}</summary>
       {isOpen && present !== undefined ? (
         <Masked name={entry.key}>
-          <Replacement titles={[words.present, words.inFile]} seen={present} wanted={entry} />
+          <Replacement
+            titles={[words.present, words.inFile]}
+            seen={present}
+            namespace={namespace}
+            wanted={entry}
+          />
         </Masked>
       ) : null}
     </details>

@@ -15,14 +15,17 @@ const text = messages({
 export function Replacement({
   titles,
   seen,
+  namespace,
   wanted,
 }: {
   readonly titles: readonly [string, string];
   readonly seen: KvPair;
+  /** Namespace of `seen`; the page's if absent or "". */
+  readonly namespace?: string;
   readonly wanted: Content;
 }): JSX.Element | null {
   const words = useText(text);
-  const isWithdrawn = useWithdrawn(seen);
+  const isWithdrawn = useWithdrawn(seen, namespace);
   if (isWithdrawn === undefined) return null;
   if (isWithdrawn) return <p class="banner">{words.withdrawn}</p>;
   return (
