@@ -47,6 +47,12 @@ async function createMethod(Name: string): Promise<void> {
 }
 
 describeOnCluster("a missing object", () => {
+  test("is not the token `self`", async () => {
+    const page = await open("dc1/acls/tokens/self");
+    await shows(page, /^AccessorID$|Token not found/u);
+    expect(await page.locator("main").innerText()).not.toContain("Token not found");
+  });
+
   test("is absent only if the token could have read it", async () => {
     await register("tr-seen", { Service: "tr-web" });
     await register("tr-unseen", { Service: "tr-web" });

@@ -75,7 +75,7 @@ export function tokenOf(accessor: string): Source<ExpandedAclToken> {
   const source = polled(`token:${accessor}`, async (agent, options) =>
     withoutSecret(await aclExpandedToken(agent, accessor, options)),
   );
-  return byId(accessor, source);
+  return accessor === "self" ? source : byId(accessor, source);
 }
 
 export function policyOf(key: string): Source<AclPolicy> {
