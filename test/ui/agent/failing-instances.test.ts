@@ -92,4 +92,20 @@ describeInBrowser("a service whose new version fails", () => {
     expect([await idsOf("till"), await idsOf("till-sidecar-proxy")]).toEqual([["till-0"], ["till-0-proxy"]]);
     expect(problems).toEqual([]);
   });
+
+  test("does not select a healthy instance for the failure of its sidecar", async () => {
+    const checkOf = (ID: string): object => ({ CheckID: ID, Name: "tcp", ServiceID: ID, Status: "critical" });
+    for (const ID of ["pay-0", "pay-1"])
+      await register({ Service: { ID, Service: "pay" }, Check: checkOf(ID) });
+    await register({ Service: { ID: "pay-2", Service: "pay" } });
+    const Proxy = { DestinationServiceName: "pay", DestinationServiceID: "pay-2" };
+    const Service = { Kind: "connect-proxy", Service: "pay-sidecar-proxy", Port: 21_010, Proxy };
+    await register({ Service, Check: checkOf(Service.Service) });
+
+    const { page } = await showPage(`${agent.httpUrl}/ui/dc1/services/pay`);
+    await page.locator(".title-state").getByText("3/3 failing").waitFor();
+    await page.getByRole("button", { name: /^Select \d failing$/u }).click();
+    await page.getByRole("button", { name: /^Deregister \d selected/u }).waitFor();
+    expect(await page.getByLabel("Select pay-2").isChecked()).toBe(false);
+  });
 });

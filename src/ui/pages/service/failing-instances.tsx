@@ -1,7 +1,7 @@
 /** Bar above the instances of a service: what the failing ones share, and actions on several. */
 import type { JSX } from "preact";
 import { commonTraits } from "../../model/health/common-traits.ts";
-import { isFailing } from "../../model/health/health.ts";
+import { failingCheckOf, isFailing } from "../../model/health/health.ts";
 import type { InstanceRow } from "../../model/health/instances.ts";
 import { useText } from "../../parts/ui.ts";
 import { messages } from "../../text/language.ts";
@@ -54,7 +54,10 @@ export function FailingInstances({
 }): JSX.Element {
   const words = useText(text);
   const failingCount = rows.filter(({ health }) => isFailing(health)).length;
-  const failing = shown.filter(({ health }) => isFailing(health));
+  // An instance of which only the sidecar fails still serves the callers outside the mesh.
+  const failing = shown.filter(
+    ({ health, instance }) => isFailing(health) && failingCheckOf(instance.Checks) !== undefined,
+  );
   const service = selected[0]?.instance.Service.Service;
 
   return (
