@@ -337,8 +337,18 @@ test("a change with a spread may add values and names that vary", async () => {
   let count = 10;
   const stamping = withList((list) => list.map((row) => ({ ...row, id: (count += 1), [`k${count}`]: true })));
   expect(await updated('{"list":[{"id":1,"extra":"a"}]}', stamping, stripping)).toBe(
-    '{"list":[{"id":12,"extra":"a","k12":true}]}',
+    '{"list":[{"id":11,"extra":"a","k11":true}]}',
   );
+});
+
+test("a change with a spread stores and returns the values that it computes without marks", async () => {
+  const change = withList((list) => list.map((row) => ({ ...row, n: isFirst(row) ? 10 : 20 })));
+  const Value = new TextEncoder().encode(`{"list":[${pair}]}`);
+  const { value, bytes } = await changeValue(jsonCodec(stripping), { Key: "k", Value }, (stored) =>
+    change(stored as Document),
+  );
+  expect(new TextDecoder().decode(bytes)).toBe('{"list":[{"n":10,"extra":"a"},{"n":20,"extra":"b"}]}');
+  expect(value).toEqual({ list: [{ n: 10 }, { n: 20 }] });
 });
 
 test("spreads that exchange their values keep their own fields", async () => {

@@ -42,9 +42,9 @@ export const bytesCodec: KvCodec<Uint8Array> = {
 interface Edit<T> {
   readonly value: T;
   readonly encode: (changed: T) => Uint8Array;
-  /** Begins a second edit, which recognizes spreads, after `encode` has refused `changed`. */
+  /** Begins a second edit, which recognizes spreads and encodes `changed`, after `encode` has refused it. */
   readonly repeat?: ((changed: T) => Edit<T>) | undefined;
-  /** Must precede the value's return to the caller. */
+  /** Removes the marks, since a parser or a change may keep its objects. */
   readonly end?: () => void;
 }
 
@@ -72,9 +72,11 @@ export function jsonCodec<T>(parser: Parser<T> = (value) => value as T): LossyCo
     const marks = new Origins(owners.difference(untraced));
 
     const encode = (changed: T): Uint8Array => {
-      const wanted = toTree(changed, jsonOf(changed), intern);
+      // Marks can affect the values of a second edit, so it contributes only its objects.
+      const json = jsonOf(changed);
+      const wanted = toTree(changed, firstJson ?? json, intern);
       const origins = marks.find(wanted);
-      if (firstJson !== undefined && !isSameResult(toTree(undefined, firstJson, intern), wanted, seen)) {
+      if (firstJson !== undefined && !isSameResult(wanted, toTree(undefined, json, intern), seen)) {
         throw new Error(
           "two runs of the change gave different results: change objects in place, without a spread",
         );
@@ -181,7 +183,7 @@ export async function changeValue<T>(
     try {
       const again = second && (await change(second.value));
       if (second === undefined || again === undefined) throw refusal;
-      return { value: again, bytes: orInvalid(pair.Key, () => second.encode(again)) };
+      return { value, bytes: orInvalid(pair.Key, () => second.encode(again)) };
     } finally {
       second?.end?.();
     }
