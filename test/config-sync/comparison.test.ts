@@ -216,6 +216,34 @@ test.each(["-exclude=binding-rules/", "-kind=config"])("%s leaves binding-rules/
   expect(await world.apply(files, "beside", `-prune -dry-run ${flag}`)).toContain("1 to create");
 });
 
+test("the order suits a Consul leader among Proconsul servers, and refuses only what both refuse", async () => {
+  await using proxy = startTestProxy(world.url);
+  const Tags = { role: "consul", dc: "dc1", build: "1.16.4:2f3a1c7b" };
+  const members = [
+    ...(await world.call<object[]>("GET agent/members")),
+    { Name: "consul", Addr: "127.0.0.1", Port: 8301, Status: 1, Tags },
+  ];
+  const files = (local_request_timeout_ms: number): Files => ({
+    "config/global.json": {
+      Kind: "proxy-defaults",
+      Name: "global",
+      Config: { protocol: "http", local_request_timeout_ms },
+    },
+    "config/router.json": { Kind: "service-router", Name: "mixed" },
+  });
+  proxy.answer = ({ pathname }) => (pathname === "/v1/agent/members" ? Response.json(members) : undefined);
+  const flags = `-http-addr=${proxy.url}`;
+  await world.apply(files(1), "mixed", flags);
+  await world.apply(files(2), "mixed", flags);
+
+  const own = { Kind: "service-defaults", Name: "mixed", Protocol: "http" };
+  await world.apply({ ...files(3), "config/own.json": own }, "mixed", flags);
+  const indexOf = async (path: string): Promise<number> =>
+    (await world.call<{ ModifyIndex: number }>(`GET config/${path}`)).ModifyIndex;
+  expect(await indexOf("service-defaults/mixed")).toBeLessThan(await indexOf("proxy-defaults/global"));
+  await world.apply({}, "mixed", "-prune -allow-empty");
+});
+
 test("a plan is checked against all kinds and namespaces, or warns that it is not", async () => {
   await world.call("PUT namespace", { Name: "team" });
   await world.call("PUT config?ns=team", { Kind: "service-resolver", Name: "db", Subsets: { v1: {} } });

@@ -122,11 +122,14 @@ export async function readRelatedEntries(
   };
 }
 
-/** Returns the servers' versions if all run Consul. The list is empty if they are hidden. */
-export async function readConsulVersions(
-  client: HttpClient,
-  datacenter: string,
-): Promise<readonly string[] | undefined> {
+export interface ServerPrograms {
+  /** Absent unless all servers run Consul. Empty if they are hidden. */
+  readonly consulVersions?: readonly string[];
+  /** Set if only some run Consul, so that either program may validate a write. */
+  readonly isMixed?: boolean;
+}
+
+export async function readServerPrograms(client: HttpClient, datacenter: string): Promise<ServerPrograms> {
   const members = await agentMembers(client).catch((error: unknown) => {
     // An agent or a proxy may block the route.
     if (error instanceof StatusError) return [];
@@ -135,7 +138,9 @@ export async function readConsulVersions(
   const servers = memberFactsOf(members).filter((one) => one.isServer && one.datacenter === datacenter);
   const isConsul =
     servers.length > 0 ? !servers.some(({ isProconsul }) => isProconsul) : await lacksNamespaces(client);
-  return isConsul ? servers.map(({ version }) => version) : undefined;
+  return isConsul
+    ? { consulVersions: servers.map(({ version }) => version) }
+    : { isMixed: servers.some(({ isProconsul }) => !isProconsul) };
 }
 
 /** Returns the agent's default ACL policy, or both if a proxy hides it. */

@@ -1,5 +1,5 @@
 /** Rehearses the steps of config entries. */
-import type { RelatedEntries } from "../../../client/config-sync/background.ts";
+import type { RelatedEntries, ServerPrograms } from "../../../client/config-sync/background.ts";
 import type { ClusterState } from "../../../client/config-sync/cluster.ts";
 import { intentionsKind, unitedIntentions, type SyncObject } from "../../../client/config-sync/objects.ts";
 import type { PlanStep } from "../../../client/config-sync/plan.ts";
@@ -9,11 +9,9 @@ import { ProviderTransition } from "../../../mesh/intentions/provider-transition
 import { IntentionTransition } from "../../../mesh/intentions/transition.ts";
 import type { Obstacle, Rehearsal } from "./order.ts";
 
-export interface MeshFacts extends RelatedEntries {
+export interface MeshFacts extends RelatedEntries, ServerPrograms {
   readonly state: ClusterState;
   readonly namespace: string;
-  /** Absent unless all servers run Consul. Empty if they are hidden. */
-  readonly consulVersions: readonly string[] | undefined;
 }
 
 function changeOf({ wanted, live }: PlanStep): EntryChange | undefined {
@@ -24,7 +22,7 @@ function changeOf({ wanted, live }: PlanStep): EntryChange | undefined {
 export class MeshRehearsal implements Rehearsal {
   /** Cleared once a predicted refusal may be due to hidden entries. */
   predictsRefusals = true;
-  /** Set while a step has to pass every Consul that the servers may run. Once it is cleared, one suffices. */
+  /** Set while a step has to pass every program that the servers may run. Once it is cleared, one suffices. */
   suitsAllVersions: boolean;
   /** The changes that the servers may validate for a given one. */
   readonly #readings: (change: EntryChange) => readonly EntryChange[];
@@ -33,15 +31,18 @@ export class MeshRehearsal implements Rehearsal {
   readonly #intentions: IntentionTransition;
   readonly #providers: ProviderTransition;
 
-  constructor(changes: readonly PlanStep[], { entries, state, namespace, consulVersions }: MeshFacts) {
+  constructor(changes: readonly PlanStep[], facts: MeshFacts) {
+    const { entries, state, namespace, consulVersions, isMixed = false } = facts;
     // The plan's own reading counts, since the writes check against that one.
     const stored = [...entries, ...state.objects.values().flatMap(({ entry }) => (entry ? [entry] : []))];
     this.#namespace = namespace;
     const isConsul = consulVersions !== undefined;
     const isKnown = [...new Set(consulVersions)].join() === "1.16.4";
-    this.suitsAllVersions = isConsul && !isKnown;
+    this.suitsAllVersions = isMixed || (isConsul && !isKnown);
     this.#readings = (change) =>
-      isConsul ? [...new Set([withoutNewProtocol(change), ...(isKnown ? [] : [change])])] : [change];
+      isConsul || isMixed
+        ? [...new Set([withoutNewProtocol(change), ...(isKnown ? [] : [change])])]
+        : [change];
     this.#entries = new EntryRehearsal(stored, { isConsul });
     const written = changes.flatMap((step) => changeOf(step) ?? []);
     this.#intentions = new IntentionTransition(stored, written);

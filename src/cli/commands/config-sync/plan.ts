@@ -5,7 +5,7 @@ import { bindingSchemaOf } from "../../../acl/login/binding-schema.ts";
 import type { BindingSchema } from "../../../acl/login/identity.ts";
 import { checkSelectorSize } from "../../../acl/login/selector-size.ts";
 import { checkGrantsFit } from "../../../acl/rules-limit.ts";
-import { readConsulVersions } from "../../../client/config-sync/background.ts";
+import { readServerPrograms, type ServerPrograms } from "../../../client/config-sync/background.ts";
 import {
   emptyPolicy,
   readAuthMethod,
@@ -55,8 +55,8 @@ export interface SyncRun {
 export interface Plan {
   readonly state: ClusterState;
   readonly steps: readonly PlanStep[];
-  /** Set if all servers run Consul, and the plan changes an entry or a query. */
-  readonly consulVersions: readonly string[] | undefined;
+  /** Empty unless the plan changes an entry or a query. */
+  readonly servers: ServerPrograms;
 }
 
 /** Rejects with a `ProconsulError`. */
@@ -89,11 +89,9 @@ export async function readPlan(run: SyncRun, progress: Progress): Promise<Plan> 
   );
   const safe = await protectReferenced(steps, { ...run, state, unselected: source.unselected });
   const mayDiffer = safe.some((step) => isChange(step) && !isAclKind(step.kind));
-  const consulVersions = mayDiffer
-    ? await readConsulVersions(run.client, run.topology.datacenter)
-    : undefined;
-  const isConsul = consulVersions !== undefined;
-  return { state, consulVersions, steps: safe.map((step) => withoutRefusedAdoption(step, isConsul)) };
+  const servers = mayDiffer ? await readServerPrograms(run.client, run.topology.datacenter) : {};
+  const isConsul = servers.consulVersions !== undefined;
+  return { state, servers, steps: safe.map((step) => withoutRefusedAdoption(step, isConsul)) };
 }
 
 /** Leaves an entry unmarked if it equals its file, and servers would refuse to write it again. */
@@ -193,12 +191,12 @@ function grantsProblem(
 
 /** Checks the files against the cluster. Rejects with `CommandFailure`, or another `ProconsulError`. */
 export async function validatePlan(
-  { state, steps, consulVersions }: Plan,
+  { state, steps, servers }: Plan,
   run: SyncRun,
   warn: (line: string) => void,
 ): Promise<void> {
   const { source, namespace } = run;
-  const isConsul = consulVersions !== undefined;
+  const isConsul = servers.consulVersions !== undefined;
   const schemas = await readSchemas(steps, run.client);
   checkEach(steps, (step) => {
     const file = step.wanted && source.files.get(keyOf(step));

@@ -62,11 +62,11 @@ export function rehearse(changes: readonly PlanStep[], held: readonly PlanStep[]
 
 async function readMeshFacts(
   changes: readonly PlanStep[],
-  { state, consulVersions }: Plan,
+  { state, servers }: Plan,
   { client, namespace }: SyncRun,
 ): Promise<MeshFacts> {
   const written = changes.flatMap(({ wanted }) => wanted?.entry ?? []);
-  return { ...(await readRelatedEntries(client, written)), state, namespace, consulVersions };
+  return { ...(await readRelatedEntries(client, written)), ...servers, state, namespace };
 }
 
 async function readAclFacts({ state }: Plan, { client, namespace, topology }: SyncRun): Promise<AclFacts> {
