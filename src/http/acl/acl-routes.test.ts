@@ -2,15 +2,16 @@ import { describe, expect, test } from "bun:test";
 import { AclWorld, rootSecret } from "../../server/acl/testing/kit.ts";
 import { testPool } from "../../server/testing/kit.ts";
 import { withWriteGate } from "../../wire/rpc/additions.ts";
+import type { Rpc } from "../../wire/rpc/method.ts";
+import { AclToken } from "../../wire/structs/acl.ts";
 import { createAclRoutes } from "./acl-routes.ts";
 import { createAclTemplateRoutes } from "./acl-template-routes.ts";
 import { testApp } from "../testing/app.ts";
 
-/** Returns a function that sends requests with the root token. `isOff` disables ACLs. */
-async function setup(
-  isOff = false,
-  pool = testPool,
-): Promise<(line: string, body?: string | Uint8Array) => Promise<Answer>> {
+type Send = (line: string, body?: string | Uint8Array) => Promise<Answer>;
+
+/** `isOff` disables ACLs. */
+async function setup(isOff = false, pool = testPool): Promise<Send> {
   const world = await AclWorld.open();
   const app = testApp({
     routes: [
@@ -19,6 +20,11 @@ async function setup(
     ],
     context: { rpc: withWriteGate(world.server, { pool, datacenter: "dc1" }), nodeName: "agent-1" },
   });
+  return senderOf(app);
+}
+
+/** Returns a function that sends requests with the root token. */
+function senderOf(app: ReturnType<typeof testApp>): Send {
   return async (line, body = "") => {
     const [method = "", url = ""] = line.split(" ");
     const [path = "", search = ""] = url.split("?");
@@ -133,6 +139,26 @@ test("an update with an empty name ignores ?dc, like any other", async () => {
   const updated = await send(`PUT /v1/acl/token/${AccessorID}?dc=dc2`, '{"Name":""}');
   expect(updated.status).toBe(200);
   expect(rowOf(updated)).not.toHaveProperty("Name");
+});
+
+test.each([
+  [false, "dc1"],
+  [true, "dc2"],
+])("in a secondary, an empty name with Local = %p looks the token up in %s", async (Local, owner) => {
+  const { access } = (await AclWorld.open()).context;
+  const calls: object[] = [];
+  const call = (_: unknown, request: object): Promise<object> => {
+    calls.push(request);
+    return Promise.resolve({ ...AclToken.zero, Token: AclToken.make({ Name: "ci" }) });
+  };
+  const app = testApp({
+    routes: createAclRoutes({ access }),
+    context: { rpc: { call } as Rpc, datacenter: "dc2" },
+  });
+
+  await senderOf(app)("PUT /v1/acl/token/id", JSON.stringify({ Name: "", Local }));
+
+  expect(calls).toMatchObject([{ Datacenter: owner }, { Datacenter: "dc2", RemoveName: true }]);
 });
 
 test("an empty name changes nothing for a path without a valid ID", async () => {

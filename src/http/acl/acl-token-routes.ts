@@ -103,7 +103,10 @@ async function parseCreation(request: RoutedRequest): Promise<Addressed<TokenCha
   }));
 }
 
-async function parseUpdate(request: RoutedRequest): Promise<Addressed<TokenChange>> {
+async function parseUpdate(
+  { access }: Pick<Agent, "access">,
+  request: RoutedRequest,
+): Promise<Addressed<TokenChange>> {
   const body = await request.body();
   const given = decodeAclBody({ request, body }, AclToken, decodingFailed);
   const AccessorID = pathSuffix(request);
@@ -111,10 +114,12 @@ async function parseUpdate(request: RoutedRequest): Promise<Addressed<TokenChang
     throw new HttpError(400, "Token Accessor ID in URL and payload do not match");
   }
 
+  // The update ignores `?dc`, as in Consul. A secondary's copy of a global token may lag.
+  const primary = given.value.Local ? undefined : access?.settings.primaryDatacenter;
   const RemoveName =
     given.value.Name === "" &&
     hasEmptyName(parseJson(body)) &&
-    (await mayHaveName(given.request, AccessorID));
+    (await mayHaveName(given.request, AccessorID, primary));
   return given.map((token) => ({ ACLToken: { ...token, AccessorID }, Create: false, RemoveName }));
 }
 
@@ -123,11 +128,10 @@ function hasEmptyName(json: JsonValue): boolean {
 }
 
 /** Older servers refuse a removal, so a token without a name requests none. */
-async function mayHaveName(request: RoutedRequest, TokenID: string): Promise<boolean> {
+async function mayHaveName(request: RoutedRequest, TokenID: string, datacenter?: string): Promise<boolean> {
   const { context } = request;
   const args = requests.AclTokenGetRequest.make({
-    // The update ignores `?dc`, as in Consul.
-    Datacenter: context.datacenter,
+    Datacenter: datacenter ?? context.datacenter,
     Token: tokenOf(request),
     TokenID,
     TokenIDType: "accessor",
@@ -189,7 +193,7 @@ export function createAclTokenRoutes(agent: Pick<Agent, "access">): readonly Rou
     "/v1/acl/tokens": { GET: { parse: parseTokenFilter } },
     "/v1/acl/token": { PUT: { parse: parseCreation } },
     "/v1/acl/token/self": { GET: readSelf },
-    "/v1/acl/token/{accessor}": { GET: read, PUT: { parse: parseUpdate } },
+    "/v1/acl/token/{accessor}": { GET: read, PUT: { parse: (request) => parseUpdate(agent, request) } },
     "/v1/acl/token/{accessor}/clone": { PUT: { parse: parseClone } },
     "/v1/internal/acl/authorize": { POST: (request, context) => authorize(agent, request, context) },
   });
