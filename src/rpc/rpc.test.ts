@@ -531,25 +531,6 @@ describe("snapshots", () => {
     expect(await failure(restoring)).toBeInstanceOf(PermissionDeniedError);
   });
 
-  test("are saved without a half-close, which a closed peer would answer with a reset", async () => {
-    const { network, pool, clock } = await startTestRpcServer({ methods: [] });
-    const received: string[] = [];
-    const rpc = { host: "10.0.0.3", port: 8300 };
-    await network.host(rpc.host).listen(rpc, (connection) =>
-      connection.handle({
-        data: () => void received.push("data"),
-        ended: () => void received.push("ended"),
-        closed: () => void received.push("closed"),
-      }),
-    );
-    const client = new SnapshotClient({ pool, clock, silenceMs: 60_000 });
-    const saving = failure(client.save({ name: "s3", rpc }, target));
-    for (let i = 0; i < 10; i += 1) await settled();
-    expect(received).toEqual(["data", "data"]);
-    clock.advance(60_000);
-    await saving;
-  });
-
   test("are authorized with a late half-close, which only some servers wait for", async () => {
     const { network, pool, clock } = await startTestRpcServer({ methods: [] });
     const rpc = { host: "10.0.0.3", port: 8300 };

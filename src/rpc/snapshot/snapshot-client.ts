@@ -18,6 +18,7 @@ import type { RestoreListener } from "../../domain/joining/restore-report.ts";
 import { transferStallMs, type SavedSnapshot, type SnapshotTarget } from "../../ports/snapshots.ts";
 import { byteStream, piecesToSend, type ByteSource } from "../../lib/bytes/byte-stream.ts";
 import { receiveChunks } from "../../lib/bytes/upload.ts";
+import { endIfForwarded } from "./end-if-forwarded.ts";
 import { ReadAhead } from "./read-ahead.ts";
 
 /** A transfer that has moved data this recently is not abandoned: it may be what delays the pings. */
@@ -62,7 +63,8 @@ export class SnapshotClient {
   async save(server: RpcServer, target: MonitoredTarget): Promise<SavedSnapshot> {
     using exchange = await this.#open(server, target, snapshotOp.save);
     const { peer } = exchange;
-    const response = await readResponse(peer);
+    const waiting = endIfForwarded(this.#deps, peer, { server, target });
+    const response = await readResponse(peer).finally(() => waiting[Symbol.dispose]());
     const buffered = await this.readAhead.read(readArchive(peer, response.ArchiveBytes, this.#deps));
 
     const sizeBytes = response.ArchiveBytes > 0 ? response.ArchiveBytes : buffered.sizeBytes;
@@ -175,8 +177,7 @@ class Exchange implements Disposable {
       if (!(await this.peer.write(piece))) return;
     }
 
-    // Half-close to mark the end of the archive. Not done for a save: the peer may have closed already, and its reset
-    // in response to the TLS close alert could overtake the archive.
+    // Half-close to mark the end of the archive.
     this.peer.end();
   }
 

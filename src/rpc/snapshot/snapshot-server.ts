@@ -61,7 +61,7 @@ async function serve(peer: ArchiveConnection, serving: SnapshotServing): Promise
   if (request === undefined) return peer.close();
   if (request.Op === snapshotOp.restore) return serveRestore(peer, targetOf(request), serving);
 
-  // A save does not wait for EOF, as in Consul.
+  // A save does not wait for EOF, which Proconsul agents do not send.
   peer.incoming.drop();
   if (request.Op === snapshotOp.save) return serveSave(peer, targetOf(request), serving);
 
