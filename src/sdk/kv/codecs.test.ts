@@ -180,7 +180,7 @@ test("the end of an update leaves no mark on its objects or their copies", async
     return { owner: objects.at(-1) };
   });
   await updated(owner, spreading, stripping);
-  expect(objects.map((one) => Reflect.ownKeys(one))).toEqual([["n"], ["n"], ["n"], ["n"]]);
+  expect(objects.map((one) => Reflect.ownKeys(one).map(String).join())).toEqual(Array(6).fill("n"));
 });
 
 test("a changed copy of a nested object keeps its digits", async () => {
@@ -333,12 +333,13 @@ test.each<[string, (list: Row[]) => object[]]>([
   );
 });
 
-test("a change with a spread may add values and names that vary", async () => {
+test("a change with a spread may add values and names that vary, and its last run is stored", async () => {
   let count = 10;
   const stamping = withList((list) => list.map((row) => ({ ...row, id: (count += 1), [`k${count}`]: true })));
   expect(await updated('{"list":[{"id":1,"extra":"a"}]}', stamping, stripping)).toBe(
-    '{"list":[{"id":11,"extra":"a","k11":true}]}',
+    '{"list":[{"id":13,"extra":"a","k13":true}]}',
   );
+  expect(count).toBe(13);
 });
 
 test("a change with a spread stores and returns the values that it computes without marks", async () => {

@@ -41,9 +41,10 @@ export const bytesCodec: KvCodec<Uint8Array> = {
 /** A stored value that an update may change, also in place. */
 interface Edit<T> {
   readonly value: T;
-  readonly encode: (changed: T) => Uint8Array;
-  /** Begins a second edit, which recognizes spreads and encodes `changed`, after `encode` has refused it. */
-  readonly repeat?: ((changed: T) => Edit<T>) | undefined;
+  /** In a traced edit, `traced` is the result of changing `value`. It tells which objects of `changed` are spreads. */
+  readonly encode: (changed: T, traced?: T) => Uint8Array;
+  /** Begins an edit whose objects have marks. Absent if no object needs one. */
+  readonly trace?: (() => Edit<T>) | undefined;
   /** Removes the marks, since a parser or a change may keep its objects. */
   readonly end?: () => void;
 }
@@ -58,8 +59,7 @@ export function jsonCodec<T>(parser: Parser<T> = (value) => value as T): LossyCo
   const parse = (value: unknown): T => (typeof parser === "function" ? parser(value) : parser.parse(value));
   const reread = (text: string): unknown => parseJson(jsonOf(parse(parseJson(text))));
 
-  /** `firstJson` is the result of the first edit, if this is the second. */
-  const editTrees = (bytes: Uint8Array, firstJson?: string): Edit<T> => {
+  const editTrees = (bytes: Uint8Array, { isTraced }: { readonly isTraced: boolean }): Edit<T> => {
     const text = decoder.decode(bytes);
     const [parsed, intern] = [parseJson(text), newIntern()];
     // Each tree is built before the next step can change its objects.
@@ -68,15 +68,14 @@ export function jsonCodec<T>(parser: Parser<T> = (value) => value as T): LossyCo
     const seen = toTree(value, jsonOf(value), intern);
     linkToStored(seen, stored, intern);
     const owners = findOwners(seen);
-    const untraced = firstJson === undefined ? owners : new Set<never>();
+    const untraced = isTraced ? new Set<never>() : owners;
     const marks = new Origins(owners.difference(untraced));
 
-    const encode = (changed: T): Uint8Array => {
-      // Marks can affect the values of a second edit, so it contributes only its objects.
-      const json = jsonOf(changed);
-      const wanted = toTree(changed, firstJson ?? json, intern);
+    const encode = (changed: T, traced: T = changed): Uint8Array => {
+      // Marks can affect the values of a traced run, so it contributes only its objects.
+      const wanted = toTree(traced, jsonOf(changed), intern);
       const origins = marks.find(wanted);
-      if (firstJson !== undefined && !isSameResult(wanted, toTree(undefined, json, intern), seen)) {
+      if (isTraced && !isSameResult(wanted, toTree(undefined, jsonOf(traced), intern), seen)) {
         throw new Error(
           "two runs of the change gave different results: change objects in place, without a spread",
         );
@@ -92,8 +91,8 @@ export function jsonCodec<T>(parser: Parser<T> = (value) => value as T): LossyCo
         isFaithful(merged) ? merged : withoutRenamed(droppedNames(seen), merge, isFaithful),
       );
     };
-    const repeat = untraced.size === 0 ? undefined : (changed: T) => editTrees(bytes, jsonOf(changed));
-    return { value, encode, repeat, end: () => marks.unmark() };
+    const trace = untraced.size === 0 ? undefined : () => editTrees(bytes, { isTraced: true });
+    return { value, encode, trace, end: () => marks.unmark() };
   };
 
   return {
@@ -101,7 +100,7 @@ export function jsonCodec<T>(parser: Parser<T> = (value) => value as T): LossyCo
       const text = decoder.decode(bytes);
       const value = parse(parseJson(text));
       const json = jsonOf(value);
-      if (json !== text && json !== compact(text)) return editTrees(bytes);
+      if (json !== text && json !== compact(text)) return editTrees(bytes, { isTraced: false });
       return { value, encode: (changed) => rewrite(bytes, jsonOf(changed)) };
     },
     encode: (value) => {
@@ -179,13 +178,16 @@ export async function changeValue<T>(
   try {
     return { value, bytes: orInvalid(pair.Key, () => edit.encode(value)) };
   } catch (refusal) {
-    const second = orInvalid(pair.Key, () => edit.repeat?.(value));
+    const marked = orInvalid(pair.Key, () => edit.trace?.());
+    if (marked === undefined) throw refusal;
     try {
-      const again = second && (await change(second.value));
-      if (second === undefined || again === undefined) throw refusal;
-      return { value, bytes: orInvalid(pair.Key, () => second.encode(again)) };
+      const traced = await change(marked.value);
+      // The last run is the one that is stored, as after a conflict. Its caller may keep an ID that it has drawn.
+      const last = await change(decodeValue(codec, pair));
+      if (traced === undefined || last === undefined) throw refusal;
+      return { value: last, bytes: orInvalid(pair.Key, () => marked.encode(last, traced)) };
     } finally {
-      second?.end?.();
+      marked.end?.();
     }
   }
 }
