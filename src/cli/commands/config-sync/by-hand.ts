@@ -1,5 +1,5 @@
 /** Lets other commands keep an object's owner, and warn that its file wins. Loads nothing else of `config sync`. */
-import { markKey, splitMark, withMark } from "../../../client/config-sync/mark.ts";
+import { markKey, splitMark, withStoredMark } from "../../../client/config-sync/mark.ts";
 import { StatusError } from "../../../client/http/errors.ts";
 import type { HttpClient } from "../../../client/http/http-client.ts";
 import { apiRoute } from "../../../client/http/route.ts";
@@ -42,16 +42,11 @@ export function warnOfKeptOwner(
   warnOfOwner(context, ownerIn(stored), `end its -description with "[${markKey}: ]"`);
 }
 
-const emptyMark = new RegExp(String.raw`(?:^| )\[${markKey}: ?\]$`, "u");
-
-/** Returns the row with the mark of the stored one, unless it has a mark itself. An empty mark removes both. */
+/** Applies `withStoredMark` to a row. An absent description stays absent unless it gains a mark. */
 export function withOwnerOf<Row extends Described>(stored: Described, row: Row): Row {
-  const { Description = "" } = row;
-  if (emptyMark.test(Description)) {
-    return { ...row, Description: splitMark(Description.replace(emptyMark, "")).Description };
-  }
-  const owner = ownerIn(stored);
-  return owner === "" || ownerIn(row) !== "" ? row : { ...row, Description: withMark(Description, owner) };
+  const { Description: typed = "" } = row;
+  const Description = withStoredMark(typed, stored);
+  return Description === typed ? row : { ...row, Description };
 }
 
 /** Returns `undefined` if the agent refuses a read, so that the write reports why. */

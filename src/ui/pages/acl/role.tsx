@@ -21,8 +21,7 @@ import type { Usage } from "./used-by.tsx";
 import { grantDraftOf, grantsOfDraft, renderGrants, renderStoredGrants } from "../../model/acl/grants.ts";
 import { role } from "../../writers/acl.ts";
 import { OwnerTag } from "../../parts/rows/owner-tag.tsx";
-import { splitMark } from "../../../client/config-sync/mark.ts";
-import { withStoredMark } from "../../model/acl/description.ts";
+import { splitMark, withStoredMark } from "../../../client/config-sync/mark.ts";
 import { OwnerWarning } from "../../parts/external-source.tsx";
 
 const text = messages({

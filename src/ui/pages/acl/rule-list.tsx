@@ -18,8 +18,7 @@ import { EditDialog } from "../../writes/edit-form.tsx";
 import { useEdit } from "../../writes/use-edit.ts";
 import { deletionOf } from "../../writes/resource.ts";
 import { bindingRule } from "../../writers/acl.ts";
-import { splitMark } from "../../../client/config-sync/mark.ts";
-import { withStoredMark } from "../../model/acl/description.ts";
+import { splitMark, withStoredMark } from "../../../client/config-sync/mark.ts";
 import { OwnerWarning } from "../../parts/external-source.tsx";
 import { markedDescription } from "./marked-description.tsx";
 
