@@ -189,6 +189,38 @@ describeInBrowser("a key history without values", () => {
     expect(await root.json<string[]>("GET kv/gbk/?keys")).toHaveLength(2);
   });
 
+  test("a folder's deletion uploads each key at most three times, however many are refused", async () => {
+    for (const [folder, count] of Object.entries({ a: 120, fixed: 1_000, z: 120 })) {
+      await fill(`partly/${folder}/`, count, 1);
+    }
+    const Rules = 'key_prefix "" { policy = "write" } key_prefix "partly/fixed/" { policy = "read" }';
+    await root.json("PUT acl/policy", { Name: "partly", Rules });
+    const { page } = await open("kv", await root.withNewToken({ Policies: [{ Name: "partly" }] }));
+    const dialog = await askToDelete(page, "kv/partly/");
+    await dialog.getByText("1,240 keys").waitFor();
+
+    const keysSent: string[] = [];
+    let writeCount = 0;
+    await page.route("**/v1/kv-batch*", async (route) => {
+      keysSent.push(
+        ...(route
+          .request()
+          .postData()
+          ?.match(/(?<="delete-cas","Key":")[^"]+/gu) ?? []),
+      );
+      const response = await route.fetch();
+      if (response.ok()) writeCount += 1;
+      await route.fulfill({ response });
+    });
+    await button(dialog, "Delete").click();
+    await dialog.getByText("240 of 1,240 done").waitFor();
+
+    expect(await dialog.innerText()).toMatch(/1,000 skipped:\s+partly\/fixed\/0: Permission denied/u);
+    expect(await root.json<string[]>("GET kv/partly/?keys")).toHaveLength(1_000);
+    const uploads = [...Map.groupBy(keysSent, (key) => key).values()].map(({ length }) => length);
+    expect([writeCount, Math.max(...uploads)]).toEqual([1, 3]);
+  });
+
   test("an import into another namespace shows the stored value until it is deleted", async () => {
     await root.json("PUT namespace", { Name: "imports" });
     await write("into/a?ns=imports", "stored");

@@ -1,11 +1,11 @@
 /** Writer of many keys: delete and its undo, copy, move and import. A skipped key does not stop the others. */
 import { ClientUseError } from "../../client/http/errors.ts";
 import { problemOf } from "../../client/http/problem.ts";
-import { sendBatch } from "../../client/kv/batch.ts";
+import { sendBatch, type KvOperation } from "../../client/kv/batch.ts";
 import { kvChange, kvGetMany, type KvOutcome, type KvStep } from "../../client/kv/changes.ts";
 import { markCounters } from "../../client/kv/counter-marks.ts";
 import type { KvPair } from "../../client/kv/kv.ts";
-import { batchOpsMax } from "../../domain/kv-limits.ts";
+import { batchErrorsMax, batchOpsMax } from "../../domain/kv-limits.ts";
 import { readClockOffset } from "../data/sources/key-clock.ts";
 import { sameBytes } from "../model/bytes.ts";
 import type { PlannedStep } from "../model/kv/plans.ts";
@@ -154,19 +154,56 @@ async function* deleteAtOnce(
   agent: WriteAgent,
   steps: readonly KvStep[],
 ): AsyncGenerator<readonly KvOutcome[]> {
-  for (let rest = steps; rest.length > 0;) {
-    // A batch takes each key once, and names that are not UTF-8 can read alike.
-    const indexes = new Map(rest.map(([{ key, expects = 0 }]) => [key, expects]));
-    const operations = [...indexes].map(([key, index]) => ({ verb: "delete-cas", key, index }) as const);
-    const errors = await sendBatch(agent, operations);
-    if (errors.length === 0) return yield rest.map((step) => ({ step, refusal: undefined }));
+  // A batch takes each key once, and names that are not UTF-8 can read alike.
+  const stepsByKey = Map.groupBy(steps, ([{ key }]) => key);
+  const rest = new Map(steps.map(([{ key, expects = 0 }]) => [key, expects]));
+  const settle = (key: string, refusal?: string): readonly KvOutcome[] =>
+    rest.delete(key) ? (stepsByKey.get(key) ?? []).map((step) => ({ step, refusal })) : [];
 
-    const refusals = new Map(errors.map(({ OpIndex, What }) => [operations[OpIndex]?.key, What]));
-    const refused = rest.filter(([{ key }]) => refusals.has(key));
-    if (refused.length === 0) throw new ClientUseError([...refusals.values()].join("\n"));
-    yield refused.map((step) => ({ step, refusal: refusals.get(step[0].key) }));
-    rest = rest.filter(([{ key }]) => !refusals.has(key));
+  while (rest.size > 0) {
+    const refusals = await sendOperations(agent, toDeletions(rest));
+    if (refusals[0] === undefined) return yield [...rest.keys()].flatMap((key) => settle(key));
+
+    const refused = refusals.flatMap(([key, reason]) => settle(key, reason));
+    if (refused.length === 0) throw new ClientUseError(refusals.map(([, reason]) => reason).join("\n"));
+    yield refused;
+
+    if (refusals.length < batchErrorsMax) continue;
+    const further = await findRefusals(agent, toDeletions(rest), refusals[0][0]);
+    yield further.flatMap(([key, reason]) => settle(key, reason));
   }
+}
+
+type Refusal = readonly [key: string, reason: string];
+
+function toDeletions(indexes: ReadonlyMap<string, number>): readonly KvOperation[] {
+  return [...indexes].map(([key, index]) => ({ verb: "delete-cas", key, index }));
+}
+
+async function sendOperations(
+  agent: WriteAgent,
+  operations: readonly KvOperation[],
+): Promise<readonly Refusal[]> {
+  const errors = await sendBatch(agent, operations);
+  return errors.map(({ OpIndex, What }) => [operations[OpIndex]?.key ?? "", What]);
+}
+
+/**
+ * Tries the operations in parts whose errors fit one response, and writes nothing. Each part is rolled back by a check
+ * of `otherKey`, since no key has the index 0. The result includes the errors of those checks.
+ */
+async function findRefusals(
+  agent: WriteAgent,
+  operations: readonly KvOperation[],
+  otherKey: string,
+): Promise<readonly Refusal[]> {
+  const rollback = { verb: "check-index", key: otherKey, index: 0 } as const;
+  const size = batchErrorsMax - 1;
+  const refusals: Refusal[] = [];
+  for (let at = 0; at < operations.length; at += size) {
+    refusals.push(...(await sendOperations(agent, [...operations.slice(at, at + size), rollback])));
+  }
+  return refusals;
 }
 
 /** Returns the changes to send, if any, and the outcome unless the agent refuses them. */
