@@ -84,6 +84,15 @@ describeInBrowser("node, session and tool pages", () => {
     expect(problems).toEqual([]);
   });
 
+  test("the API watch indents a raw JSON value, and keeps its numbers", async () => {
+    await put("kv/compact", '{"id":9007199254740993,"size":1}');
+    const { page } = await showPage(`${agent.httpUrl}/ui/dc1/watch?path=/v1/kv/compact?raw`);
+    await page.getByText("9007199254740993").waitFor();
+    await put("kv/compact", '{"id":9007199254740993,"size":2}');
+    const added = page.getByText(/"size": ?2/u);
+    expect(await added.innerText()).toMatch(/^\+\s+"size": 2\s*$/u);
+  });
+
   test("the log page streams new lines", async () => {
     const { page, problems } = await showPage(`${agent.httpUrl}/ui/dc1/agent/logs?level=debug`);
     const line = page.locator(".line", { hasText: "/v1/status/peers" });

@@ -19,6 +19,7 @@ import { watch } from "../../../client/watch/watch.ts";
 import { apiHref, apiRoute } from "../../../client/http/route.ts";
 import { webClock } from "../../data/web-clock.ts";
 import { curlCommand } from "../../model/commands.ts";
+import { formatJson } from "../../model/kv/format-json.ts";
 import {
   valuesInRows,
   versionsInRows,
@@ -170,7 +171,8 @@ async function readResponse(
   // Index 0 would make the next blocking query return at once.
   const index = reply.indexText === "0" ? "1" : (reply.indexText ?? "0");
   if (reply.header("content-type")?.startsWith("text/plain") === true) {
-    return { value: { text: (await readText(reply.body)).replace(/\n?$/u, "\n") }, index };
+    const raw = await readText(reply.body);
+    return { value: { text: (formatJson(raw) ?? raw).replace(/\n?$/u, "\n") }, index };
   }
   const json = await readJson(reply.body);
   return { value: { text: `${JSON.stringify(json, null, 2)}\n`, json }, index };
