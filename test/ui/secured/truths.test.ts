@@ -72,6 +72,19 @@ describeOnCluster("a missing object", () => {
     await shows(page, "Instance not found.");
   });
 
+  test("leaves the hint for a first service to a token that may not read nodes", async () => {
+    await root.json("PUT namespace", { Name: "tr-empty" });
+    const Rules = 'service_prefix "" { policy = "write" }';
+    const { ID } = await root.json("PUT acl/policy?ns=tr-empty", { Name: "tr-team", Rules });
+    const token = await root.json<{ SecretID: string }>("PUT acl/token?ns=tr-empty", { Policies: [{ ID }] });
+
+    const page = await open("~tr-empty/dc1/services", token.SecretID);
+    await shows(page, "Nothing here is visible to this token.");
+    const shown = await page.locator("main").innerText();
+    expect(shown).toContain("services register");
+    expect(shown).not.toContain("No services are registered.");
+  });
+
   test("offers all rules that it needs, none of which denies", async () => {
     await register("tr-far", { Service: "tr-shy" });
     const Sources = [{ Name: "web", Action: "deny" }];

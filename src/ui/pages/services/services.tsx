@@ -16,6 +16,7 @@ import {
   type ServiceRow,
 } from "../../model/health/service-rows.ts";
 import { statusFiltersOf, type StatusFilter } from "../../model/health/status-filter.ts";
+import { Absent } from "../../parts/absent.tsx";
 import { Age } from "../../parts/age.tsx";
 import { Changing } from "../../parts/changing.tsx";
 import { CommandLine } from "../../parts/command-line.tsx";
@@ -106,32 +107,42 @@ function List({
         <FilterMenu title={words.tag} field="tag" rows={rows} valuesOf={({ summary }) => summary.Tags} />
         <FilterMenu title={words.kind} field="kind" rows={rows} valuesOf={kindsOf} />
       </StatusChips>
-      <DataTable
-        label={words.services}
-        rows={byStatus.rows}
-        columns={columnsOf(words, language.value, strips)}
-        idOf={({ name, summary }) => `${summary.PeerName} ${name}`}
-        hrefOf={({ name, summary }) =>
-          router.href({ page: "service", service: name }, { peer: summary.PeerName })
-        }
-        empty={
-          requested === "" ? <None /> : <NothingFound typed={requested} others={{ status: undefined }} />
-        }
-      />
+      {rows.length === 0 && requested === "" ? (
+        <None />
+      ) : (
+        <DataTable
+          label={words.services}
+          rows={byStatus.rows}
+          columns={columnsOf(words, language.value, strips)}
+          idOf={({ name, summary }) => `${summary.PeerName} ${name}`}
+          hrefOf={({ name, summary }) =>
+            router.href({ page: "service", service: name }, { peer: summary.PeerName })
+          }
+          empty={<NothingFound typed={requested} others={{ status: undefined }} />}
+        />
+      )}
     </div>
   );
 }
 
+/** The hint claims no absence, so it is omitted only if ACLs are known to hide services. */
 function None(): JSX.Element {
   const words = useText(text);
   const target = useTarget();
+  const { isFiltered } = useLive(services).freshness.value;
 
   return (
-    <>
-      <p class="panel-title">{words.none}</p>
-      <p>{words.register}</p>
-      <CommandLine command={cliCommand(target, "services register", ["-name=web", "-port=8080"])} />
-    </>
+    <div class="panel">
+      <Absent>
+        <p class="panel-title">{words.none}</p>
+      </Absent>
+      {isFiltered ? null : (
+        <>
+          <p>{words.register}</p>
+          <CommandLine command={cliCommand(target, "services register", ["-name=web", "-port=8080"])} />
+        </>
+      )}
+    </div>
   );
 }
 
