@@ -173,6 +173,30 @@ test.each<[string, string, unknown]>([
   );
 });
 
+test.each<[string, string, string]>([
+  ["dropped fields", '{"n":1}', '"extra":"a"'],
+  ["digits", a, `"id":${second}`],
+])("a spread that replaces another object keeps its own %s", async (_, replaced, part) => {
+  const promoting = withMembers(({ next }) => ({ owner: { ...next, n: 3 } }));
+  expect(await updated(`{"owner":${replaced},"next":{${part},"n":2}}`, promoting, stripping)).toBe(
+    `{"owner":{${part},"n":3}}`,
+  );
+});
+
+test("an update is refused if a clone with dropped fields replaces another object", async () => {
+  const promoting = withMembers(({ next }) => ({ owner: structuredClone(next) }));
+  expect(
+    await rejection(updated('{"owner":{"n":1},"next":{"n":2,"extra":"a"}}', promoting, stripping)),
+  ).toThrow("fields that the parser drops");
+});
+
+test("an update may remove an object with dropped fields while it replaces one without", async () => {
+  const change = withMembers(({ team }) => ({ team: { ...team, list: [] }, last: { n: 2 } }));
+  expect(await updated('{"team":{"list":[{"n":1,"extra":"a"}]},"last":{"n":1}}', change, stripping)).toBe(
+    '{"team":{"list":[]},"last":{"n":2}}',
+  );
+});
+
 test("the end of an update leaves no mark on its objects or their copies", async () => {
   const objects: Row[] = [];
   const spreading = withMembers((value) => {

@@ -11,9 +11,11 @@ import { isRounded, walk, type JsonNode } from "./json-tree.ts";
 export function findOwners(seen: JsonNode): Set<JsonNode> {
   const nodes = walk(seen);
   const byObject = Map.groupBy(nodes, ({ object }) => object);
-  const rounded = withRoundedNumbers(nodes);
+  const [rounded, ambiguous] = [holdersOf(nodes, isRounded), holdersOf(nodes, newTwinTest(nodes))];
   const owners = nodes.flatMap((parent) =>
-    [...parent.children.values()].filter((node) => needsMark(node, parent, rounded)),
+    [...parent.children.values()].filter((node) =>
+      needsMark(node, parent.kind === "list" ? rounded : ambiguous),
+    ),
   );
   return new Set(owners.filter(({ object }) => object !== undefined && byObject.get(object)?.length === 1));
 }
@@ -75,16 +77,26 @@ export class Origins {
   }
 }
 
-function needsMark(node: JsonNode, parent: JsonNode, rounded: ReadonlySet<JsonNode>): boolean {
+function needsMark(node: JsonNode, holders: ReadonlySet<JsonNode>): boolean {
   const { kind, dropped = [] } = node;
-  return kind === "object" && (dropped.length > 0 || (parent.kind === "list" && rounded.has(node)));
+  return kind === "object" && (dropped.length > 0 || holders.has(node));
 }
 
-/** Returns the values that have a rounded number at any depth. `nodes` has parents before their children. */
-function withRoundedNumbers(nodes: readonly JsonNode[]): Set<JsonNode> {
+/** Returns a test of whether a stored number rounds to the same value as one with other digits. */
+function newTwinTest(nodes: readonly JsonNode[]): (stored: JsonNode) => boolean {
+  const numbers = nodes.flatMap(({ stored }) => (stored !== undefined && isRounded(stored) ? stored : []));
+  const groups = Map.groupBy(numbers, ({ text }) => text).values();
+  const twins = new Set(
+    groups.flatMap((group) => (group.some(({ source }) => source !== group[0]?.source) ? group : [])),
+  );
+  return (stored) => twins.has(stored);
+}
+
+/** Returns the values that have a matching stored part at any depth. `nodes` has parents before their children. */
+function holdersOf(nodes: readonly JsonNode[], matches: (stored: JsonNode) => boolean): Set<JsonNode> {
   const found = new Set<JsonNode>();
   for (const node of nodes.toReversed()) {
-    const hasOwn = node.stored?.children.values().some(isRounded) === true;
+    const hasOwn = node.stored?.children.values().some(matches) === true;
     if (hasOwn || node.children.values().some((child) => found.has(child))) found.add(node);
   }
   return found;

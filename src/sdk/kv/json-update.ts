@@ -39,6 +39,8 @@ export function keepUnseen(roots: Versions, keeps: (name: string) => boolean): s
     dropped === "unknown" || dropped.some(([name]) => keeps(name));
   const kept = new Set<JsonNode | undefined>();
   const added: JsonNode[] = [];
+  /** The predecessors of the values that only their place identifies. */
+  const predecessors = new Map<JsonNode, JsonNode | undefined>();
 
   /** Tests whether another copy, or the original in a new place, may have an equal claim to the parts of `place`. */
   const isContested = (wanted: JsonNode, place: JsonNode): boolean =>
@@ -59,6 +61,7 @@ export function keepUnseen(roots: Versions, keeps: (name: string) => boolean): s
     const isCertain = own !== undefined || (isOwned && (isRoot || isEqual || wanted.kind === "list"));
     if (seen === undefined) added.push(wanted);
     else if (isCertain) kept.add(seen);
+    if (own === undefined) predecessors.set(wanted, seen);
     return renderChildren(wanted, seen, isCertain);
   };
 
@@ -90,12 +93,13 @@ export function keepUnseen(roots: Versions, keeps: (name: string) => boolean): s
   const json = render(roots.wanted, roots.seen, true);
 
   // A value that is gone may live on in a new one.
-  if (
-    added.some(({ kind }) => kind === "object") &&
-    before.some((node) => hasDropped(node) && !kept.has(node))
-  ) {
-    refuse("fields that the parser drops");
-  }
+  const hasNewObject = added.some(({ kind }) => kind === "object");
+  const placed = [...predecessors].filter(([node, seen]) => seen?.kind === "object" && node !== roots.wanted);
+  const changed = new Set(placed.flatMap(([{ text }, seen]) => (text === seen?.text ? [] : text)));
+  const mayLiveOn = (node: JsonNode): boolean =>
+    (hasDropped(node) && (hasNewObject || changed.has(node.text))) ||
+    (roots.untraced.has(node) && placed.length > 0);
+  if (before.some((node) => !kept.has(node) && mayLiveOn(node))) refuse("fields that the parser drops");
   const written = new Set(added.map(({ text }) => text));
   if (walk(roots.stored).some((node) => written.has(node.text) && isRounded(node))) {
     refuse("the digits of large numbers");
