@@ -189,6 +189,11 @@ export class AclRehearsal implements Rehearsal {
     const ends = [this.#before, this.#after].map((model) =>
       this.#rules.around(subject, { changed, find: (id) => model.row(id) }),
     );
+    // The rules of an end grant nothing beyond it.
+    if (ends.some((end) => end.length === halfway.length && end.every((rule, at) => rule === halfway[at]))) {
+      return undefined;
+    }
+
     const tested = [halfway, ...ends].flat();
     const isScoped = tested.some(({ datacenters }) => datacenters.length > 0);
     for (const datacenter of isScoped ? topology.datacenters : [topology.datacenter]) {

@@ -44,6 +44,8 @@ class GrantIndex {
   readonly #policies = new Map<AclPolicy, RuleIndex<SingleRule>>();
   readonly #grants = new Map<AclToken | AclRole, Grants>();
   readonly #identities = new Map<string, readonly SingleRule[]>();
+  /** The results for long policies, which all holders of one step share. */
+  readonly #found = new WeakMap<RuleQuery["changed"], Map<AclRow | undefined, readonly SingleRule[]>>();
 
   constructor(versionsOf: (id: string) => readonly AclRow[], isDefault: boolean) {
     this.#versionsOf = versionsOf;
@@ -88,12 +90,15 @@ class GrantIndex {
       const row = consult(id);
       return row === undefined || isPolicy(row) ? [] : row;
     });
+    const found = this.#found.getOrInsertComputed(changed, () => new Map());
+    const search = (row: AclRow | undefined): readonly SingleRule[] =>
+      this.ofPolicy(row)?.around(changed) ?? [];
     return [token, ...roles].flatMap((holder) => {
       const { identities, short, long } = this.grantsOf(holder);
       return [
         ...identities.around(changed),
         ...short.around(changed).flatMap((one) => this.ofPolicy(consult(one.id))?.at(one) ?? []),
-        ...long.flatMap((id) => this.ofPolicy(consult(id))?.around(changed) ?? []),
+        ...long.flatMap((id) => found.getOrInsertComputed(consult(id), search)),
       ];
     });
   }
