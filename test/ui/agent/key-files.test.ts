@@ -1,7 +1,7 @@
 /** Browser tests of what the Key/Value page keeps when it rewrites, exports and imports keys. */
 import { expect, test } from "bun:test";
 import { readFile } from "node:fs/promises";
-import type { Page } from "playwright-core";
+import type { FileChooser, Page } from "playwright-core";
 import { describeInBrowser, followLink, openPage } from "../../support/browser.ts";
 import { sharedUiCluster } from "../../support/ui-cluster.ts";
 
@@ -42,6 +42,34 @@ describeInBrowser("files of keys", () => {
     await page.getByText("Imported 1 key").waitFor();
 
     expect(Math.abs((await readExpiry()) - expiresAtMs)).toBeLessThan(30_000);
+    expect(problems).toEqual([]);
+  });
+
+  test("a value's file is loaded although its picker hides the page, as on a phone", async () => {
+    const { httpUrl } = await sharedUiCluster();
+    await fetch(`${httpUrl}/v1/kv/picked`, { method: "PUT", body: "stored" });
+    const { page, problems } = await openPage(`${httpUrl}/ui/dc1/kv/picked/edit?do=write`);
+    // Without a shared worker, a hidden tab drops its values at once.
+    await page.addInitScript("delete window.SharedWorker");
+    await page.reload();
+    const editor = page.locator(".cm-content");
+    const setVisibility = (value: string): Promise<unknown> =>
+      page.evaluate(`Object.defineProperty(document, "visibilityState", { value: "${value}", configurable: true });
+        document.dispatchEvent(new Event("visibilitychange"))`);
+    const openPicker = async (): Promise<FileChooser> => {
+      const [picker] = await Promise.all([page.waitForEvent("filechooser"), click(page, "Load file…")]);
+      await setVisibility("hidden");
+      return picker;
+    };
+
+    await (await openPicker()).element().dispatchEvent("cancel");
+    await editor.waitFor({ state: "detached" });
+    await setVisibility("visible");
+
+    const picker = await openPicker();
+    await picker.setFiles({ name: "value", mimeType: "text/plain", buffer: Buffer.from("chosen") });
+    await setVisibility("visible");
+    await editor.getByText("chosen").waitFor();
     expect(problems).toEqual([]);
   });
 

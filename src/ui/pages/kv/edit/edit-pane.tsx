@@ -1,6 +1,6 @@
 /** Edit pane of an existing key. The draft survives closing until it is saved or discarded. */
 import type { JSX } from "preact";
-import { useEffect, useMemo, useState } from "preact/hooks";
+import { useLayoutEffect, useMemo, useState } from "preact/hooks";
 import type { KvPair } from "../../../../client/kv/kv.ts";
 import { useLastKnown } from "../../../parts/hooks/use-last-known.ts";
 import { lazy } from "../../../parts/lazy.ts";
@@ -26,7 +26,7 @@ export interface EditPaneProps {
   readonly name: string;
   /** Current entry on the agent. */
   readonly pair: KvPair | undefined;
-  /** Reports if there are unsaved edits. */
+  /** Reports if there are unsaved edits, or a file is being picked. */
   readonly onEdited: (isEdited: boolean) => void;
   readonly onClose: () => void;
 }
@@ -35,7 +35,9 @@ export function EditPane({ name, pair, onEdited, onClose }: EditPaneProps): JSX.
   const words = useText(text);
   const { deletedUnedited } = useText(ownText);
   const editing = useEditing({ slot: name, pair });
-  useEffect(() => onEdited(!editing.isIdle), [editing.isIdle]);
+  // The file picker of a phone hides the tab.
+  const [isPicking, setPicking] = useState(false);
+  useLayoutEffect(() => onEdited(isPicking || !editing.isIdle), [isPicking, editing.isIdle]);
   const { goneAtMs } = useLastKnown(name, pair);
   const [keepsExpiry, setKeepsExpiry] = useState(true);
   const [typedTtl, setTypedTtl] = useState<string>();
@@ -63,6 +65,7 @@ export function EditPane({ name, pair, onEdited, onClose }: EditPaneProps): JSX.
         editing={editing}
         target={ttlMs === "bad" ? undefined : { key: name, ttlMs }}
         onClose={onClose}
+        onPicking={setPicking}
         takesFocus
       >
         {pair?.ExpiresAt === undefined && !hasLostTtl ? null : (

@@ -106,7 +106,13 @@ export function FlagsField({
 }
 
 /** Loads the value from a file, byte for byte. */
-export function FileButton({ onRead }: { readonly onRead: (writing: EditorContent) => void }): JSX.Element {
+export function FileButton({
+  onRead,
+  onPicking,
+}: {
+  readonly onRead: (writing: EditorContent) => void;
+  readonly onPicking: ((isPicking: boolean) => void) | undefined;
+}): JSX.Element {
   const words = useText(text);
   const field = useRef<HTMLInputElement>(null);
   const id = useId();
@@ -125,9 +131,14 @@ export function FileButton({ onRead }: { readonly onRead: (writing: EditorConten
         type="file"
         hidden
         aria-label={words.fromFile}
+        onClick={() => onPicking?.(true)}
+        onCancel={() => onPicking?.(false)}
         onChange={(event) => {
           const { currentTarget } = event;
-          void read(currentTarget.files?.[0]).finally(() => void (currentTarget.value = ""));
+          void read(currentTarget.files?.[0]).finally(() => {
+            currentTarget.value = "";
+            onPicking?.(false);
+          });
         }}
       />
     </>

@@ -16,6 +16,8 @@ const Conflict = lazy(async () => (await import("./conflict.tsx")).Conflict);
 export interface EditorProps extends SaveProps {
   /** True to focus the value on mount. */
   readonly takesFocus: boolean;
+  /** Reports true when the file picker opens, and false once it is canceled or the file is read. */
+  readonly onPicking?: (isPicking: boolean) => void;
   /** Additional fields. */
   readonly children?: ComponentChildren;
 }
@@ -26,6 +28,7 @@ export function Editor({
   onSaved,
   onClose,
   takesFocus,
+  onPicking,
   children,
 }: EditorProps): JSX.Element {
   const words = useText(text);
@@ -49,7 +52,7 @@ export function Editor({
           }}
         />
         {checked === "json" ? <FormatButton editing={editing} /> : null}
-        <FileButton onRead={editing.put} />
+        <FileButton onRead={editing.put} onPicking={onPicking} />
       </div>
       {editState === "both" || editState === "theirs" ? (
         <Conflict editing={editing} onGone={onClose} />
