@@ -185,7 +185,7 @@ describeInBrowser("a key history without values", () => {
     const dialog = await askToDelete((await open("kv")).page, "kv/gbk/");
     await dialog.getByText("72 keys").waitFor();
     await button(dialog, "Delete").click();
-    await dialog.getByText(/2 skipped|two operations/u).waitFor();
+    await dialog.getByText(/70 of 72 done|two operations/u).waitFor();
     expect(await root.json<string[]>("GET kv/gbk/?keys")).toHaveLength(2);
   });
 
