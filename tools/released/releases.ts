@@ -6,16 +6,11 @@ export const lastRelease: Release = {
   tests: 1008,
   failures: [
     {
-      suite: "src/cli/help/hints",
-      reason: "The overview named five first steps. It now names seven.",
-      tests: { "--help names first steps that exist": "Received length: 7" },
-    },
-    {
-      suite: "src/cli/run",
-      reason: "The overview listed the commands by name. It now groups them by task.",
+      suite: "test/kv/sync-limits",
+      reason: "A mistyped exclusion only caused a warning, and -prune deleted what it should have kept.",
       tests: {
-        "without a command to run > no arguments prints the overview to stderr and exits 127":
-          "Available commands are",
+        "neither uploads nor prunes what is excluded, and names a pattern without a match":
+          "Nothing was written",
       },
     },
     {
