@@ -79,6 +79,9 @@ function normalize(text: string): string {
     .trimEnd();
 }
 
+/** Proconsul's CLI adds this line to a refusal of `intention create`. */
+const ownAdvice = /^Add the source to .*\n/mu;
+
 function run(path: string, args: readonly string[], server: MixedServer): Promise<string> {
   const env = { ...process.env, CONSUL_HTTP_ADDR: server.url };
   const child = spawn(path, args, { env, stdio: ["ignore", "pipe", "pipe"] });
@@ -86,7 +89,9 @@ function run(path: string, args: readonly string[], server: MixedServer): Promis
   for (const stream of [child.stdout, child.stderr]) {
     stream.setEncoding("utf8").on("data", (piece: string) => (output += piece));
   }
-  return new Promise((resolve) => child.on("close", (code) => resolve(`${code}\n${output}`)));
+  return new Promise((resolve) =>
+    child.on("close", (code) => resolve(`${code}\n${output.replace(ownAdvice, "")}`)),
+  );
 }
 
 /** Runs all steps against one server and returns the responses in order. */
