@@ -1,7 +1,8 @@
 import { expect, mock, test } from "bun:test";
 import { isDeepStrictEqual } from "node:util";
 import { rejection } from "../../lib/testing/rejection.ts";
-import { changeValue, jsonCodec } from "./codecs.ts";
+import { jsonCodec } from "./codecs.ts";
+import { changeValue } from "./stored-value.ts";
 
 interface Row {
   id?: number;
@@ -306,7 +307,7 @@ test.each<[string, (members: Members) => unknown]>([
 test.each([undefined, stripping])(
   "spread elements keep the large numbers of their objects and lists",
   async (parser) => {
-    const stored = `{"list":[{"owner":{"id":${first}}},{"list":[${first}]},{"list":[{"id":${second}}]}]}`;
+    const stored = `{"list":[{"owner":{"id":${first}}},{"n":1,"list":[${first}]},{"n":2,"list":[{"id":${second}}]}]}`;
     const change: Change = ({ list }) => {
       const [owned, numbers, rows] = list as { owner: Row; list: unknown[] }[];
       return {
@@ -318,7 +319,7 @@ test.each([undefined, stripping])(
       };
     };
     expect(await updated(stored, change, parser)).toBe(
-      `{"list":[{"owner":{"id":${first},"n":1}},{"list":[${first},2]},{"list":[{"id":${second}},3]}]}`,
+      `{"list":[{"owner":{"id":${first},"n":1}},{"n":1,"list":[${first},2]},{"n":2,"list":[{"id":${second}},3]}]}`,
     );
   },
 );
@@ -367,19 +368,70 @@ test("a change with a spread may add values and names that vary, and its last ru
 });
 
 test("a change with a spread stores and returns the values that it computes without marks", async () => {
-  const change = withList((list) => list.map((row) => ({ ...row, n: isFirst(row) ? 10 : 20 })));
+  const change = withList((list) => list.map((row) => ({ ...row, id: isFirst(row) ? 10 : 20 })));
   const Value = new TextEncoder().encode(`{"list":[${pair}]}`);
   const { value, bytes } = await changeValue(jsonCodec(stripping), { Key: "k", Value }, (stored) =>
     change(stored as Document),
   );
-  expect(new TextDecoder().decode(bytes)).toBe('{"list":[{"n":10,"extra":"a"},{"n":20,"extra":"b"}]}');
-  expect(value).toEqual({ list: [{ n: 10 }, { n: 20 }] });
+  expect(new TextDecoder().decode(bytes)).toBe(
+    '{"list":[{"n":1,"extra":"a","id":10},{"n":2,"extra":"b","id":20}]}',
+  );
+  expect(value).toEqual({
+    list: [
+      { n: 1, id: 10 },
+      { n: 2, id: 20 },
+    ],
+  });
 });
 
-test("spreads that exchange their values keep their own fields", async () => {
+test("spreads that exchange their values keep their own fields, if another field identifies them", async () => {
   const exchanging = withList((list) => list.map((row) => ({ ...row, n: 3 - row.n! })));
-  expect(await updated(`{"list":[${pair}]}`, exchanging, stripping)).toBe(
-    '{"list":[{"n":2,"extra":"a"},{"n":1,"extra":"b"}]}',
+  expect(await updated(rows, exchanging, stripping)).toBe(
+    '{"list":[{"id":1,"n":2,"extra":"a"},{"id":2,"n":1,"extra":"b"}]}',
+  );
+  expect(await rejection(updated(`{"list":[${pair}]}`, exchanging, stripping))).toThrow(
+    "no unchanged field identifies",
+  );
+});
+
+test("several fields together identify a spread element", async () => {
+  const stored =
+    '{"list":[{"id":1,"n":1,"extra":"a"},{"id":1,"n":2,"extra":"b"},{"id":2,"n":1,"extra":"c"}]}';
+  const change = withList((list) => list.slice(1).map((row) => ({ ...row, on: true })));
+  expect(await updated(stored, change, stripping)).toBe(
+    '{"list":[{"id":1,"n":2,"extra":"b","on":true},{"id":2,"n":1,"extra":"c","on":true}]}',
+  );
+});
+
+const twins = '{"list":[{"n":1,"extra":"a"},{"n":1,"extra":"b"}]}';
+const firstOrLast = (list: Row[]): Row => list.at(list.findIndex(isFirst))!;
+
+test("one of two equal elements may be spread while the other is passed on", async () => {
+  const change = withList((list) => list.with(0, { ...list[0], n: 3 }));
+  expect(await updated(twins, change, stripping)).toBe('{"list":[{"n":3,"extra":"a"},{"n":1,"extra":"b"}]}');
+});
+
+test.each<[string, (list: Row[]) => Row[], string]>([
+  ["alone remains", (list) => [{ ...firstOrLast(list), n: 3 }], "no unchanged field identifies"],
+  [
+    "moves to the end",
+    (list) => [...list.filter((row) => row !== firstOrLast(list)), { ...firstOrLast(list), n: 3 }],
+    "different results",
+  ],
+])(
+  "an update is refused if a deep comparison decides which of two equal elements %s",
+  async (_, change, cause) => {
+    expect(await rejection(updated(twins, withList(change), stripping))).toThrow(cause);
+  },
+);
+
+test("the spread of an element without dropped fields gets none from a removed one", async () => {
+  const change = withList((list) => [{ ...list[1], n: 1 }]);
+  expect(await updated('{"list":[{"id":1,"n":1,"extra":"a"},{"id":2,"n":2}]}', change, stripping)).toBe(
+    '{"list":[{"id":2,"n":1}]}',
+  );
+  expect(await rejection(updated('{"list":[{"n":1,"extra":"a"},{"n":2}]}', change, stripping))).toThrow(
+    "no unchanged field identifies",
   );
 });
 

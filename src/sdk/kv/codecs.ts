@@ -1,16 +1,10 @@
 import type { KvCodec, Parser } from "./types.ts";
-import { messageOf } from "../../lib/errors.ts";
 import { isSameValue } from "../../lib/collections/same-value.ts";
 import { linkToStored } from "./json-links.ts";
-import { findOwners, isSameResult, Origins } from "./json-origins.ts";
-import { compact, newIntern, toTree } from "./json-tree.ts";
-import { droppedNames, keepUnseen } from "./json-update.ts";
-import { ConsulError } from "../errors.ts";
-
-interface Stored {
-  readonly Key: string;
-  readonly Value: Uint8Array;
-}
+import { findOwners, Origins, withNeighbours } from "./json-origins.ts";
+import { checkTrace } from "./json-trace.ts";
+import { compact, newIntern, toTree, withObjectsOf } from "./json-tree.ts";
+import { droppedNames, keepUnseen, type Versions } from "./json-update.ts";
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
@@ -41,12 +35,19 @@ export const bytesCodec: KvCodec<Uint8Array> = {
 /** A stored value that an update may change, also in place. */
 interface Edit<T> {
   readonly value: T;
-  /** In a traced edit, `traced` is the result of changing `value`. It tells which objects of `changed` are spreads. */
-  readonly encode: (changed: T, traced?: T) => Uint8Array;
-  /** Begins an edit whose objects have marks. Absent if no object needs one. */
-  readonly trace?: (() => Edit<T>) | undefined;
+  readonly encode: (changed: T) => Uint8Array;
+  /** Begins an edit that recognizes spreads. Absent if no object needs that. */
+  readonly trace?: (() => TracedEdit<T>) | undefined;
+}
+
+/** The stored value twice, for two runs of one change. */
+interface TracedEdit<T> {
+  readonly marked: T;
+  readonly unmarked: T;
+  /** Encodes the result for `unmarked`. That for `marked` tells which of its objects are spreads. */
+  readonly encode: (changed: T, traced: T) => Uint8Array;
   /** Removes the marks, since a parser or a change may keep its objects. */
-  readonly end?: () => void;
+  readonly end: () => void;
 }
 
 /** A codec whose values may lack parts of the stored bytes. */
@@ -59,40 +60,55 @@ export function jsonCodec<T>(parser: Parser<T> = (value) => value as T): LossyCo
   const parse = (value: unknown): T => (typeof parser === "function" ? parser(value) : parser.parse(value));
   const reread = (text: string): unknown => parseJson(jsonOf(parse(parseJson(text))));
 
-  const editTrees = (bytes: Uint8Array, { isTraced }: { readonly isTraced: boolean }): Edit<T> => {
-    const text = decoder.decode(bytes);
+  const read = (text: string) => {
     const [parsed, intern] = [parseJson(text), newIntern()];
     // Each tree is built before the next step can change its objects.
     const stored = toTree(parsed, text, intern);
     const value = parse(parsed);
     const seen = toTree(value, jsonOf(value), intern);
     linkToStored(seen, stored, intern);
-    const owners = findOwners(seen);
-    const untraced = isTraced ? new Set<never>() : owners;
-    const marks = new Origins(owners.difference(untraced));
+    return { value, stored, seen, owners: findOwners(seen), intern };
+  };
 
-    const encode = (changed: T, traced: T = changed): Uint8Array => {
+  const toJson = (versions: Versions): string => {
+    const merge: Merge = (keeps) => keepUnseen(versions, keeps);
+    const merged = merge(() => true);
+    if (merged === versions.wanted.source) return merged;
+
+    const expected = reread(versions.wanted.source);
+    const isFaithful = (json: string): boolean => isSameValue(reread(json), expected);
+    return isFaithful(merged) ? merged : withoutRenamed(droppedNames(versions.seen), merge, isFaithful);
+  };
+
+  const editTrees = (bytes: Uint8Array, text: string): Edit<T> => {
+    const { value, stored, seen, owners, intern } = read(text);
+    const encode = (changed: T): Uint8Array => {
+      const wanted = toTree(changed, jsonOf(changed), intern);
+      return rewrite(bytes, toJson({ stored, seen, wanted, origins: new Map(), untraced: owners }));
+    };
+    return { value, encode, trace: owners.size === 0 ? undefined : () => traceTrees(bytes, text) };
+  };
+
+  const traceTrees = (bytes: Uint8Array, text: string): TracedEdit<T> => {
+    const { value: marked, stored, seen, owners, intern } = read(text);
+    const unmarked = parse(parseJson(text));
+    const unmarkedSeen = withObjectsOf(unmarked, seen);
+    const marks = new Origins(withNeighbours(owners, seen));
+
+    const encode = (changed: T, traced: T): Uint8Array => {
       // Marks can affect the values of a traced run, so it contributes only its objects.
       const wanted = toTree(traced, jsonOf(changed), intern);
       const origins = marks.find(wanted);
-      if (isTraced && !isSameResult(wanted, toTree(undefined, jsonOf(traced), intern), seen)) {
-        throw new Error(
-          "two runs of the change gave different results: change objects in place, without a spread",
-        );
-      }
-      const merge: Merge = (keeps) => keepUnseen({ stored, seen, wanted, origins, untraced }, keeps);
-      const merged = merge(() => true);
-      if (merged === wanted.source) return rewrite(bytes, merged);
-
-      const expected = reread(wanted.source);
-      const isFaithful = (json: string): boolean => isSameValue(reread(json), expected);
-      return rewrite(
-        bytes,
-        isFaithful(merged) ? merged : withoutRenamed(droppedNames(seen), merge, isFaithful),
-      );
+      checkTrace({
+        marked: { seen, wanted },
+        unmarked: { seen: unmarkedSeen, wanted: withObjectsOf(changed, wanted) },
+        markedResult: toTree(undefined, jsonOf(traced), intern),
+        owners,
+        origins,
+      });
+      return rewrite(bytes, toJson({ stored, seen, wanted, origins, untraced: new Set() }));
     };
-    const trace = untraced.size === 0 ? undefined : () => editTrees(bytes, { isTraced: true });
-    return { value, encode, trace, end: () => marks.unmark() };
+    return { marked, unmarked, encode, end: () => marks.unmark() };
   };
 
   return {
@@ -100,7 +116,7 @@ export function jsonCodec<T>(parser: Parser<T> = (value) => value as T): LossyCo
       const text = decoder.decode(bytes);
       const value = parse(parseJson(text));
       const json = jsonOf(value);
-      if (json !== text && json !== compact(text)) return editTrees(bytes, { isTraced: false });
+      if (json !== text && json !== compact(text)) return editTrees(bytes, text);
       return { value, encode: (changed) => rewrite(bytes, jsonOf(changed)) };
     },
     encode: (value) => {
@@ -150,57 +166,5 @@ function parseJson(text: string): unknown {
     // The runtime's message quotes the value, which may be a secret.
     if (cause instanceof SyntaxError) throw new SyntaxError("the value is not valid JSON");
     throw cause;
-  }
-}
-
-type Change<T> = (value: T | undefined) => T | undefined | Promise<T | undefined>;
-
-/** Has no bytes, and the stored value, if the change leaves the key as it is. */
-interface Changed<T> {
-  readonly value: T | undefined;
-  readonly bytes?: Uint8Array;
-}
-
-/** Throws `INVALID_VALUE` if the stored value is invalid, or if the new one would lose a part of it. */
-export async function changeValue<T>(
-  codec: LossyCodec<T>,
-  pair: Stored | undefined,
-  change: Change<T>,
-): Promise<Changed<T>> {
-  const edit = pair && orInvalid(pair.Key, () => codec.edit?.(pair.Value));
-  const stored = edit === undefined ? pair && decodeValue(codec, pair) : edit.value;
-  const value = await change(stored);
-  if (value === undefined) return { value: stored };
-
-  // A value that cannot be encoded is the caller's error.
-  const bytes = codec.encode(value);
-  if (pair === undefined || edit === undefined) return { value, bytes };
-  try {
-    return { value, bytes: orInvalid(pair.Key, () => edit.encode(value)) };
-  } catch (refusal) {
-    const marked = orInvalid(pair.Key, () => edit.trace?.());
-    if (marked === undefined) throw refusal;
-    try {
-      const traced = await change(marked.value);
-      // The last run is the one that is stored, as after a conflict. Its caller may keep an ID that it has drawn.
-      const last = await change(decodeValue(codec, pair));
-      if (traced === undefined || last === undefined) throw refusal;
-      return { value: last, bytes: orInvalid(pair.Key, () => marked.encode(last, traced)) };
-    } finally {
-      marked.end?.();
-    }
-  }
-}
-
-/** Throws `INVALID_VALUE`. */
-export function decodeValue<T>(codec: KvCodec<T>, { Key, Value }: Stored): T {
-  return orInvalid(Key, () => codec.decode(Value));
-}
-
-function orInvalid<T>(key: string, work: () => T): T {
-  try {
-    return work();
-  } catch (cause) {
-    throw new ConsulError(`invalid value of ${key}: ${messageOf(cause)}`, { code: "INVALID_VALUE", cause });
   }
 }

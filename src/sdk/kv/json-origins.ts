@@ -3,37 +3,38 @@
  *
  * An object with a part that its reader cannot see gets a property under a symbol of its own. A spread and
  * `Object.assign` copy it, and JSON ignores it. A deep comparison sees it, so a change runs with marks only if an
- * owner is uncertain, and the values of that run are never stored.
+ * owner is uncertain, and the values of that run are never stored. `json-trace.ts` checks its origins.
  */
 import { isRounded, walk, type JsonNode } from "./json-tree.ts";
 
 /** Returns the objects that have such a part, unless their place identifies them. */
 export function findOwners(seen: JsonNode): Set<JsonNode> {
   const nodes = walk(seen);
-  const byObject = Map.groupBy(nodes, ({ object }) => object);
   const [rounded, ambiguous] = [holdersOf(nodes, isRounded), holdersOf(nodes, newTwinTest(nodes))];
   const owners = nodes.flatMap((parent) =>
     [...parent.children.values()].filter((node) =>
       needsMark(node, parent.kind === "list" ? rounded : ambiguous),
     ),
   );
-  return new Set(owners.filter(({ object }) => object !== undefined && byObject.get(object)?.length === 1));
+  return new Set(owners.filter(newMarkableTest(nodes)));
 }
 
-/** Tests whether two results of a change differ only by strings and numbers that are new, such as the time. */
-export function isSameResult(unmarked: JsonNode, marked: JsonNode, seen: JsonNode): boolean {
-  const known = new Set(walk(seen).map(({ text }) => text)).union(new Set(["true", "false", "null"]));
-  const agree = (one: JsonNode | undefined, other: JsonNode): boolean => {
-    if (one?.kind !== other.kind || one.children.size !== other.children.size) return false;
-    if (one.text === other.text) return true;
-    if (other.kind === "scalar") return !known.has(other.text);
-    // A name that the first result lacks is new too, such as a random ID.
-    const renamed = one.children.entries().filter(([name]) => !other.children.has(name));
-    return other.children
-      .entries()
-      .every(([name, child]) => agree(one.children.get(name) ?? renamed.next().value?.[1], child));
-  };
-  return agree(unmarked, marked);
+/** Adds the other objects of the owners' lists, whose spreads could otherwise pass for copies of an owner. */
+export function withNeighbours(owners: ReadonlySet<JsonNode>, seen: JsonNode): Set<JsonNode> {
+  const nodes = walk(seen);
+  const lists = nodes.filter(
+    ({ kind, children }) => kind === "list" && children.values().some((one) => owners.has(one)),
+  );
+  return owners.union(
+    new Set(lists.flatMap(({ children }) => [...children.values()]).filter(newMarkableTest(nodes))),
+  );
+}
+
+/** Returns a test of whether a node is an object that occurs only once. */
+function newMarkableTest(nodes: readonly JsonNode[]): (node: JsonNode) => boolean {
+  const byObject = Map.groupBy(nodes, ({ object }) => object);
+  return ({ kind, object }) =>
+    kind === "object" && object !== undefined && byObject.get(object)?.length === 1;
 }
 
 export class Origins {

@@ -62,6 +62,16 @@ function toNode(value: unknown, json: unknown, intern: Intern): JsonNode {
   return { kind, source: join("source"), text: intern(join("text")), object, children: new Map(entries) };
 }
 
+/** Copies a tree, with the objects that `value` has in the same places. */
+export function withObjectsOf(value: unknown, node: JsonNode): JsonNode {
+  if (node.kind === "scalar") return node;
+  const object = typeof value === "object" && value !== null ? value : undefined;
+  const entries = node.children
+    .entries()
+    .map(([name, child]) => [name, withObjectsOf(object && Reflect.get(object, name), child)] as const);
+  return { ...node, object, children: new Map(entries) };
+}
+
 /** Concatenates instead of joining, since runtimes then share the parts. */
 export function joinJson(kind: JsonNode["kind"], entries: readonly (readonly [string, string])[]): string {
   let body = "";

@@ -1,7 +1,8 @@
 import { expect, test } from "bun:test";
 import { testSeeds } from "../../../test/support/seed.ts";
 import { seededRng } from "../../lib/rng.ts";
-import { changeValue, jsonCodec } from "./codecs.ts";
+import { jsonCodec } from "./codecs.ts";
+import { changeValue } from "./stored-value.ts";
 
 /** The parser drops `secret`. All `id`s round to the same number. */
 interface User {

@@ -7,7 +7,7 @@
  */
 import { isRounded, joinJson, walk, type JsonNode } from "./json-tree.ts";
 
-interface Versions {
+export interface Versions {
   readonly stored: JsonNode;
   /** The parser's result, linked to `stored`. */
   readonly seen: JsonNode;

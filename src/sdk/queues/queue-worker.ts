@@ -10,7 +10,7 @@ import type { QueueAttempt, QueueHandler, QueueWorker, WorkOptions } from "./typ
 import { ConsulError } from "../errors.ts";
 import type { Exchange } from "../exchange.ts";
 import { toConsulError, type Call } from "../failures.ts";
-import { decodeValue } from "../kv/codecs.ts";
+import { decodeValue } from "../kv/stored-value.ts";
 import type { KvCodec } from "../kv/types.ts";
 import { lostError, sharedOptions } from "../locks/acquire.ts";
 import { callerSignal, clock, notify } from "../runtime.ts";

@@ -7,7 +7,7 @@ import { SessionLock } from "../../client/locks/session-lock.ts";
 import { ConsulError } from "../errors.ts";
 import type { Exchange } from "../exchange.ts";
 import { toConsulError } from "../failures.ts";
-import { decodeValue } from "../kv/codecs.ts";
+import { decodeValue } from "../kv/stored-value.ts";
 import { acquire } from "../locks/acquire.ts";
 import type { KvCodec } from "../kv/types.ts";
 import { clock } from "../runtime.ts";
