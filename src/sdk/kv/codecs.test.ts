@@ -1,40 +1,18 @@
-import { expect, mock, test } from "bun:test";
-import { isDeepStrictEqual } from "node:util";
+import { expect, test } from "bun:test";
 import { rejection } from "../../lib/testing/rejection.ts";
-import { jsonCodec } from "./codecs.ts";
-import { changeValue } from "./stored-value.ts";
-
-interface Row {
-  id?: number;
-  n?: number;
-}
-interface Document extends Row {
-  list: Row[];
-}
-type Change = (value: Document) => unknown;
+import {
+  stripping,
+  updated,
+  withList,
+  withMembers,
+  type Change,
+  type Document,
+  type Members,
+  type Row,
+} from "./testing/updates.ts";
 
 const [first, second] = ["1234567890123456789", "1234567890123456788"];
-
-async function updated(
-  stored: string | Uint8Array,
-  change: Change,
-  parser?: (value: unknown) => unknown,
-): Promise<string> {
-  const Value = typeof stored === "string" ? new TextEncoder().encode(stored) : stored;
-  const { bytes } = await changeValue(jsonCodec(parser), { Key: "k", Value }, (value) =>
-    change(value as Document),
-  );
-  return new TextDecoder().decode(bytes);
-}
-
 const setN: Change = (value) => ({ ...value, n: 2 });
-const withList =
-  (change: (list: Row[]) => Row[]): Change =>
-  ({ list }) => ({ list: change(list) });
-
-/** Drops the field `extra` at every level, as a schema does. */
-const stripping = (value: unknown): unknown =>
-  JSON.parse(JSON.stringify(value, (name, field: unknown) => (name === "extra" ? undefined : field)));
 
 test.each([first, `-${first}`, "0.12345678901234567890123", "1e400", "1.0", "-0", "1E+2"])(
   "an update keeps the number %s as it is stored",
@@ -133,11 +111,6 @@ test("an update refuses a document with invalid UTF-8", async () => {
   );
 });
 
-type Members = Record<string, Row>;
-const withMembers =
-  (change: (members: Members) => unknown): Change =>
-  (value) =>
-    change(value as unknown as Members);
 const owner = '{"owner":{"n":1,"extra":"a"}}';
 
 test.each<[string, (members: Members) => unknown, string]>([
@@ -328,111 +301,6 @@ test("a copy of a large number is refused, and one of a double is not", async ()
   const copying: Change = (value) => ({ ...value, n: value.id });
   expect(await rejection(updated(`{"id":${first}}`, copying))).toThrow("the digits of large numbers");
   expect(await updated('{"id":0.10000000000000001}', copying)).toBe('{"id":0.10000000000000001,"n":0.1}');
-});
-
-const pair = '{"n":1,"extra":"a"},{"n":2,"extra":"b"}';
-const isFirst = (row: Row): boolean => isDeepStrictEqual(row, { n: 1 });
-
-test.each<[string, (list: Row[]) => Row[], string]>([
-  ["removes an element", (list) => list.filter((row) => !isFirst(row)), '{"n":2,"extra":"b"}'],
-  ["adds one unless present", (list) => (list.some(isFirst) ? list : [...list, { n: 1 }]), pair],
-  ["adds a new one", (list) => [...list, { n: 3 }], `${pair},{"n":3}`],
-  [
-    "changes one in place",
-    (list) => list.map((row) => (isFirst(row) ? Object.assign(row, { n: 3 }) : row)),
-    '{"n":3,"extra":"a"},{"n":2,"extra":"b"}',
-  ],
-])("a change that %s runs once, and can compare deeply", async (_, change, expected) => {
-  const counted = mock(change);
-  expect(await updated(`{"list":[${pair}]}`, withList(counted), stripping)).toBe(`{"list":[${expected}]}`);
-  expect(counted).toHaveBeenCalledTimes(1);
-});
-
-test.each<[string, (list: Row[]) => object[]]>([
-  ["which one it spreads", (list) => list.map((row) => (isFirst(row) ? { ...row, n: 3 } : row))],
-  ["a flag", (list) => list.map((row) => ({ ...row, isFirst: isFirst(row) }))],
-  ["which one it removes", (list) => list.filter((row) => !isFirst(row)).map((row) => ({ ...row, n: 3 }))],
-])("a change with a spread is refused if a deep comparison decides %s", async (_, change) => {
-  expect(await rejection(updated(`{"list":[${pair}]}`, withList(change), stripping))).toThrow(
-    "different results",
-  );
-});
-
-test("a change with a spread may add values and names that vary, and its last run is stored", async () => {
-  let count = 10;
-  const stamping = withList((list) => list.map((row) => ({ ...row, id: (count += 1), [`k${count}`]: true })));
-  expect(await updated('{"list":[{"id":1,"extra":"a"}]}', stamping, stripping)).toBe(
-    '{"list":[{"id":13,"extra":"a","k13":true}]}',
-  );
-  expect(count).toBe(13);
-});
-
-test("a change with a spread stores and returns the values that it computes without marks", async () => {
-  const change = withList((list) => list.map((row) => ({ ...row, id: isFirst(row) ? 10 : 20 })));
-  const Value = new TextEncoder().encode(`{"list":[${pair}]}`);
-  const { value, bytes } = await changeValue(jsonCodec(stripping), { Key: "k", Value }, (stored) =>
-    change(stored as Document),
-  );
-  expect(new TextDecoder().decode(bytes)).toBe(
-    '{"list":[{"n":1,"extra":"a","id":10},{"n":2,"extra":"b","id":20}]}',
-  );
-  expect(value).toEqual({
-    list: [
-      { n: 1, id: 10 },
-      { n: 2, id: 20 },
-    ],
-  });
-});
-
-test("spreads that exchange their values keep their own fields, if another field identifies them", async () => {
-  const exchanging = withList((list) => list.map((row) => ({ ...row, n: 3 - row.n! })));
-  expect(await updated(rows, exchanging, stripping)).toBe(
-    '{"list":[{"id":1,"n":2,"extra":"a"},{"id":2,"n":1,"extra":"b"}]}',
-  );
-  expect(await rejection(updated(`{"list":[${pair}]}`, exchanging, stripping))).toThrow(
-    "no unchanged field identifies",
-  );
-});
-
-test("several fields together identify a spread element", async () => {
-  const stored =
-    '{"list":[{"id":1,"n":1,"extra":"a"},{"id":1,"n":2,"extra":"b"},{"id":2,"n":1,"extra":"c"}]}';
-  const change = withList((list) => list.slice(1).map((row) => ({ ...row, on: true })));
-  expect(await updated(stored, change, stripping)).toBe(
-    '{"list":[{"id":1,"n":2,"extra":"b","on":true},{"id":2,"n":1,"extra":"c","on":true}]}',
-  );
-});
-
-const twins = '{"list":[{"n":1,"extra":"a"},{"n":1,"extra":"b"}]}';
-const firstOrLast = (list: Row[]): Row => list.at(list.findIndex(isFirst))!;
-
-test("one of two equal elements may be spread while the other is passed on", async () => {
-  const change = withList((list) => list.with(0, { ...list[0], n: 3 }));
-  expect(await updated(twins, change, stripping)).toBe('{"list":[{"n":3,"extra":"a"},{"n":1,"extra":"b"}]}');
-});
-
-test.each<[string, (list: Row[]) => Row[], string]>([
-  ["alone remains", (list) => [{ ...firstOrLast(list), n: 3 }], "no unchanged field identifies"],
-  [
-    "moves to the end",
-    (list) => [...list.filter((row) => row !== firstOrLast(list)), { ...firstOrLast(list), n: 3 }],
-    "different results",
-  ],
-])(
-  "an update is refused if a deep comparison decides which of two equal elements %s",
-  async (_, change, cause) => {
-    expect(await rejection(updated(twins, withList(change), stripping))).toThrow(cause);
-  },
-);
-
-test("the spread of an element without dropped fields gets none from a removed one", async () => {
-  const change = withList((list) => [{ ...list[1], n: 1 }]);
-  expect(await updated('{"list":[{"id":1,"n":1,"extra":"a"},{"id":2,"n":2}]}', change, stripping)).toBe(
-    '{"list":[{"id":2,"n":1}]}',
-  );
-  expect(await rejection(updated('{"list":[{"n":1,"extra":"a"},{"n":2}]}', change, stripping))).toThrow(
-    "no unchanged field identifies",
-  );
 });
 
 test("elements with defaults change in place", async () => {

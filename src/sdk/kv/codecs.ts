@@ -1,7 +1,7 @@
 import type { KvCodec, Parser } from "./types.ts";
 import { isSameValue } from "../../lib/collections/same-value.ts";
 import { linkToStored } from "./json-links.ts";
-import { findOwners, Origins, withNeighbours } from "./json-origins.ts";
+import { findOwners, Origins } from "./json-origins.ts";
 import { checkTrace } from "./json-trace.ts";
 import { compact, newIntern, toTree, withObjectsOf } from "./json-tree.ts";
 import { droppedNames, keepUnseen, type Versions } from "./json-update.ts";
@@ -93,7 +93,7 @@ export function jsonCodec<T>(parser: Parser<T> = (value) => value as T): LossyCo
     const { value: marked, stored, seen, owners, intern } = read(text);
     const unmarked = parse(parseJson(text));
     const unmarkedSeen = withObjectsOf(unmarked, seen);
-    const marks = new Origins(withNeighbours(owners, seen));
+    const marks = new Origins(owners);
 
     const encode = (changed: T, traced: T): Uint8Array => {
       // Marks can affect the values of a traced run, so it contributes only its objects.
@@ -105,6 +105,7 @@ export function jsonCodec<T>(parser: Parser<T> = (value) => value as T): LossyCo
         markedResult: toTree(undefined, jsonOf(traced), intern),
         owners,
         origins,
+        intern,
       });
       return rewrite(bytes, toJson({ stored, seen, wanted, origins, untraced: new Set() }));
     };

@@ -5,7 +5,7 @@
  * which it has merely dropped fields or added defaults. Otherwise an element is linked if it is the same JavaScript
  * object, or if it agrees with exactly one stored element in every field that both have.
  */
-import { isRounded, walk, type Intern, type JsonNode } from "./json-tree.ts";
+import { countBy, isRounded, pathsOf, walk, type Intern, type JsonNode } from "./json-tree.ts";
 
 /** A list's element, and its scalars by path, without those in nested lists. */
 interface Element {
@@ -95,22 +95,6 @@ function elementsOf(list: JsonNode, intern: Intern): Element[] {
   });
 }
 
-/** Lists a value and its parts. The elements of a list share a path, since their order may differ. */
-function pathsOf(
-  root: JsonNode,
-  intern: Intern,
-  { entersLists }: { entersLists: boolean },
-): [string, JsonNode][] {
-  const found: [string, JsonNode][] = [["", root]];
-  for (const [path, { kind, children }] of found) {
-    if (kind === "list" && !entersLists) continue;
-    for (const [name, child] of children) {
-      found.push([intern(kind === "list" ? `${path}[` : `${path}.${name}`), child]);
-    }
-  }
-  return found;
-}
-
 /** Returns the stored element of each seen one that is certain, by the seen one's name. */
 function matchElements(before: readonly Element[], after: readonly Element[]): Map<string, JsonNode> {
   const counts = countBy([...before, ...after].flatMap(({ fields }) => [...fields.keys()]));
@@ -162,10 +146,4 @@ function mayHide(stored: readonly JsonNode[], seen: readonly JsonNode[], intern:
       .entries()
       .some(([path, count]) => (shown.get(path) ?? 0) < leastCount(count))
   );
-}
-
-function countBy(texts: readonly string[]): Map<string, number> {
-  const counts = new Map<string, number>();
-  for (const text of texts) counts.set(text, (counts.get(text) ?? 0) + 1);
-  return counts;
 }

@@ -10,31 +10,14 @@ import { isRounded, walk, type JsonNode } from "./json-tree.ts";
 /** Returns the objects that have such a part, unless their place identifies them. */
 export function findOwners(seen: JsonNode): Set<JsonNode> {
   const nodes = walk(seen);
+  const byObject = Map.groupBy(nodes, ({ object }) => object);
   const [rounded, ambiguous] = [holdersOf(nodes, isRounded), holdersOf(nodes, newTwinTest(nodes))];
   const owners = nodes.flatMap((parent) =>
     [...parent.children.values()].filter((node) =>
       needsMark(node, parent.kind === "list" ? rounded : ambiguous),
     ),
   );
-  return new Set(owners.filter(newMarkableTest(nodes)));
-}
-
-/** Adds the other objects of the owners' lists, whose spreads could otherwise pass for copies of an owner. */
-export function withNeighbours(owners: ReadonlySet<JsonNode>, seen: JsonNode): Set<JsonNode> {
-  const nodes = walk(seen);
-  const lists = nodes.filter(
-    ({ kind, children }) => kind === "list" && children.values().some((one) => owners.has(one)),
-  );
-  return owners.union(
-    new Set(lists.flatMap(({ children }) => [...children.values()]).filter(newMarkableTest(nodes))),
-  );
-}
-
-/** Returns a test of whether a node is an object that occurs only once. */
-function newMarkableTest(nodes: readonly JsonNode[]): (node: JsonNode) => boolean {
-  const byObject = Map.groupBy(nodes, ({ object }) => object);
-  return ({ kind, object }) =>
-    kind === "object" && object !== undefined && byObject.get(object)?.length === 1;
+  return new Set(owners.filter(({ object }) => object !== undefined && byObject.get(object)?.length === 1));
 }
 
 export class Origins {

@@ -4,7 +4,7 @@
  * A mark can change which element a deep comparison selects. So both runs must give the same JSON and pass on the same
  * objects, and the fields that a spread keeps must identify its element.
  */
-import { walk, type JsonNode } from "./json-tree.ts";
+import { countBy, pathsOf, walk, type Intern, type JsonNode } from "./json-tree.ts";
 
 /** The trees of both runs have the same shape, and each has the objects of its own run. */
 interface Run {
@@ -20,6 +20,7 @@ interface Trace {
   readonly owners: ReadonlySet<JsonNode>;
   /** The seen objects that each object of the marked result is, or was spread from. */
   readonly origins: ReadonlyMap<JsonNode, readonly JsonNode[]>;
+  readonly intern: Intern;
 }
 
 export function checkTrace(trace: Trace): void {
@@ -48,50 +49,81 @@ function hasSameValues({ marked, markedResult }: Trace): boolean {
   return agree(marked.wanted, markedResult);
 }
 
+/** Skips the values under names that only one run has, such as a random ID. */
 function passesOnSameObjects({ marked, unmarked, owners }: Trace): boolean {
   const ownerPlaces = walk(marked.seen).flatMap((node, at) => (owners.has(node) ? at : []));
-  const [one, other] = [marked, unmarked].map(({ seen, wanted }) => {
+  const sourcesOf = ({ seen, wanted }: Run): (number | undefined)[] => {
     const before = walk(seen);
     const places = new Map(ownerPlaces.map((at) => [before[at]?.object, at]));
-    return walk(wanted)
-      .map(({ object }) => object && places.get(object))
-      .join();
-  });
-  return one === other;
+    return walk(wanted).map(({ object }) => object && places.get(object));
+  };
+
+  const [one, other] = [sourcesOf(marked), sourcesOf(unmarked)];
+  return walk(marked.wanted).every(({ object }, at) => object === undefined || one[at] === other[at]);
 }
 
-/** Tests whether a spread could as well be that of another changed or removed element of its list. */
-function hasAmbiguousSpread({ marked, owners, origins }: Trace): boolean {
-  const passedOn = new Set(walk(marked.wanted).map(({ object }) => object));
+/** An element that the change has spread, copied or removed. */
+interface Replaced {
+  readonly node: JsonNode;
+  readonly fields: Fields;
+  /** The paths of `fields` that its spread changes. Absent if it has no known spread. */
+  readonly changed: ReadonlySet<string> | undefined;
+}
+
+/** Values by path. A nested list counts as one value. */
+type Fields = ReadonlyMap<string, string>;
+
+/** Tests whether a spread could as well be that of another replaced element of its list. */
+function hasAmbiguousSpread({ marked, origins, intern }: Trace): boolean {
+  const results = walk(marked.wanted);
+  const passedOn = new Set(results.map(({ object }) => object));
+  const resultTexts = new Set(results.map(({ text }) => text));
   const spreads = new Map(
     origins.entries().flatMap(([copy, sources]) => sources.map((source) => [source, copy] as const)),
   );
 
+  const fieldsOf = (node: JsonNode): Fields => {
+    const leaves = pathsOf(node, intern, { entersLists: false }).filter(([, one]) => one.kind !== "object");
+    return new Map(leaves.map(([path, { text }]) => [path, text]));
+  };
+  const toReplaced = (node: JsonNode): Replaced => {
+    const [fields, spread] = [fieldsOf(node), spreads.get(node)];
+    const after = spread && fieldsOf(spread);
+    const changed = after && new Set(fields.keys().filter((path) => after.get(path) !== fields.get(path)));
+    return { node, fields, changed };
+  };
+
   return walk(marked.seen).some(({ kind, children }) => {
     if (kind !== "list") return false;
-    const replaced = [...children.values()].filter(
-      (one) => one.kind === "object" && !passedOn.has(one.object),
+    const replaced = children.values().filter((one) => one.kind === "object" && !passedOn.has(one.object));
+    const uncertain = withoutIdentified(replaced.map(toReplaced).toArray(), resultTexts);
+    return groupByKeptFields(uncertain).some(
+      (group) => group.length > 1 && group.some(({ changed }) => changed !== undefined),
     );
-    const changed = new Set(replaced.flatMap((one) => changedNames(one, spreads.get(one) ?? one)));
-    return Map.groupBy(replaced, (one) => joinFieldsExcept(one, changed))
-      .values()
-      .some(
-        (group) =>
-          group.length > 1 && group.some((one) => spreads.has(one)) && group.some((one) => owners.has(one)),
-      );
   });
 }
 
-function changedNames(before: JsonNode, after: JsonNode): string[] {
-  return [...before.children].flatMap(([name, { text }]) =>
-    after.children.get(name)?.text === text ? [] : name,
-  );
+/** Leaves out the elements that keep all their fields or one of them, if no other element has the same. */
+function withoutIdentified(elements: readonly Replaced[], resultTexts: ReadonlySet<string>): Replaced[] {
+  const textCounts = countBy(elements.map(({ node }) => node.text));
+  const fieldCounts = countBy(elements.flatMap(({ fields }) => Array.from(fields, String)));
+
+  const isUnchanged = ({ node: { text }, changed }: Replaced): boolean =>
+    textCounts.get(text) === 1 && (changed === undefined ? resultTexts.has(text) : changed.size === 0);
+  const keepsId = ({ fields, changed }: Replaced): boolean =>
+    changed !== undefined &&
+    fields.entries().some((field) => !changed.has(field[0]) && fieldCounts.get(String(field)) === 1);
+  return elements.filter((one) => !isUnchanged(one) && !keepsId(one));
 }
 
-function joinFieldsExcept({ children }: JsonNode, names: ReadonlySet<string>): string {
-  const fields = [...children].filter(([name]) => !names.has(name));
-  return fields
-    .map(([name, { text }]) => JSON.stringify(name) + text)
-    .toSorted()
-    .join();
+/** Groups elements by the fields that none of them changes, which may identify them together. */
+function groupByKeptFields(elements: readonly Replaced[]): Replaced[][] {
+  const changedPaths = new Set(elements.flatMap(({ changed = [] }) => [...changed]));
+  const keyOf = ({ fields }: Replaced): string =>
+    [...fields]
+      .filter(([path]) => !changedPaths.has(path))
+      .map(String)
+      .toSorted()
+      .join();
+  return [...Map.groupBy(elements, keyOf).values()];
 }

@@ -87,6 +87,28 @@ export function walk(node: JsonNode): JsonNode[] {
   return nodes;
 }
 
+/** Lists a value and its parts. The elements of a list share a path, since their order may differ. */
+export function pathsOf(
+  root: JsonNode,
+  intern: Intern,
+  { entersLists }: { entersLists: boolean },
+): [string, JsonNode][] {
+  const found: [string, JsonNode][] = [["", root]];
+  for (const [path, { kind, children }] of found) {
+    if (kind === "list" && !entersLists) continue;
+    for (const [name, child] of children) {
+      found.push([intern(kind === "list" ? `${path}[` : `${path}.${name}`), child]);
+    }
+  }
+  return found;
+}
+
+export function countBy(texts: readonly string[]): Map<string, number> {
+  const counts = new Map<string, number>();
+  for (const text of texts) counts.set(text, (counts.get(text) ?? 0) + 1);
+  return counts;
+}
+
 /** C's `%.17g` prints a double with this many digits, which read as the same double everywhere. */
 const doubleDigitsMax = 17;
 

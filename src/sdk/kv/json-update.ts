@@ -2,7 +2,7 @@
  * Keeps the parts of a JSON document that its reader could not see: digits beyond the precision of a number, and
  * fields that a parser has dropped.
  *
- * Such a part follows its owner: the key, the same JavaScript object, its only spread, or an unchanged copy. Any other
+ * Such a part follows its owner: the key, the same JavaScript object, its only spread, or an equal copy. Any other
  * object is new, so it gets no dropped field, and an update that may lose one this way fails.
  */
 import { isRounded, joinJson, walk, type JsonNode } from "./json-tree.ts";

@@ -1,0 +1,152 @@
+import { expect, mock, test } from "bun:test";
+import { isDeepStrictEqual } from "node:util";
+import { rejection } from "../../lib/testing/rejection.ts";
+import { jsonCodec } from "./codecs.ts";
+import { changeValue } from "./stored-value.ts";
+import { stripping, updated, withList, withMembers, type Document, type Row } from "./testing/updates.ts";
+
+const owner = '{"owner":{"n":1,"extra":"a"}}';
+const rows = '{"list":[{"id":1,"n":1,"extra":"a"},{"id":2,"n":2,"extra":"b"}]}';
+const pair = '{"n":1,"extra":"a"},{"n":2,"extra":"b"}';
+const isFirst = (row: Row): boolean => isDeepStrictEqual(row, { n: 1 });
+
+test.each<[string, (list: Row[]) => Row[], string]>([
+  ["removes an element", (list) => list.filter((row) => !isFirst(row)), '{"n":2,"extra":"b"}'],
+  ["adds one unless present", (list) => (list.some(isFirst) ? list : [...list, { n: 1 }]), pair],
+  ["adds a new one", (list) => [...list, { n: 3 }], `${pair},{"n":3}`],
+  [
+    "changes one in place",
+    (list) => list.map((row) => (isFirst(row) ? Object.assign(row, { n: 3 }) : row)),
+    '{"n":3,"extra":"a"},{"n":2,"extra":"b"}',
+  ],
+])("a change that %s runs once, and can compare deeply", async (_, change, expected) => {
+  const counted = mock(change);
+  expect(await updated(`{"list":[${pair}]}`, withList(counted), stripping)).toBe(`{"list":[${expected}]}`);
+  expect(counted).toHaveBeenCalledTimes(1);
+});
+
+test.each<[string, (list: Row[]) => object[]]>([
+  ["which one it spreads", (list) => list.map((row) => (isFirst(row) ? { ...row, n: 3 } : row))],
+  ["a flag", (list) => list.map((row) => ({ ...row, isFirst: isFirst(row) }))],
+  ["which one it removes", (list) => list.filter((row) => !isFirst(row)).map((row) => ({ ...row, n: 3 }))],
+])("a change with a spread is refused if a deep comparison decides %s", async (_, change) => {
+  expect(await rejection(updated(`{"list":[${pair}]}`, withList(change), stripping))).toThrow(
+    "different results",
+  );
+});
+
+test("a change with a spread may add values and names that vary, and its last run is stored", async () => {
+  let count = 10;
+  const stamping = withList((list) => list.map((row) => ({ ...row, id: (count += 1), [`k${count}`]: true })));
+  expect(await updated('{"list":[{"id":1,"extra":"a"}]}', stamping, stripping)).toBe(
+    '{"list":[{"id":13,"extra":"a","k13":true}]}',
+  );
+  expect(count).toBe(13);
+});
+
+test("a change with a spread stores and returns the values that it computes without marks", async () => {
+  const change = withList((list) => list.map((row) => ({ ...row, id: isFirst(row) ? 10 : 20 })));
+  const Value = new TextEncoder().encode(`{"list":[${pair}]}`);
+  const { value, bytes } = await changeValue(jsonCodec(stripping), { Key: "k", Value }, (stored) =>
+    change(stored as Document),
+  );
+  expect(new TextDecoder().decode(bytes)).toBe(
+    '{"list":[{"n":1,"extra":"a","id":10},{"n":2,"extra":"b","id":20}]}',
+  );
+  expect(value).toEqual({
+    list: [
+      { n: 1, id: 10 },
+      { n: 2, id: 20 },
+    ],
+  });
+});
+
+test("spreads that exchange their values keep their own fields, if another field identifies them", async () => {
+  const exchanging = withList((list) => list.map((row) => ({ ...row, n: 3 - row.n! })));
+  expect(await updated(rows, exchanging, stripping)).toBe(
+    '{"list":[{"id":1,"n":2,"extra":"a"},{"id":2,"n":1,"extra":"b"}]}',
+  );
+  expect(await rejection(updated(`{"list":[${pair}]}`, exchanging, stripping))).toThrow(
+    "no unchanged field identifies",
+  );
+});
+
+test("several fields together identify a spread element", async () => {
+  const stored =
+    '{"list":[{"id":1,"n":1,"extra":"a"},{"id":1,"n":2,"extra":"b"},{"id":2,"n":1,"extra":"c"}]}';
+  const change = withList((list) => list.slice(1).map((row) => ({ ...row, on: true })));
+  expect(await updated(stored, change, stripping)).toBe(
+    '{"list":[{"id":1,"n":2,"extra":"b","on":true},{"id":2,"n":1,"extra":"c","on":true}]}',
+  );
+});
+
+const twins = '{"list":[{"n":1,"extra":"a"},{"n":1,"extra":"b"}]}';
+const firstOrLast = (list: Row[]): Row => list.at(list.findIndex(isFirst))!;
+
+test("one of two equal elements may be spread while the other is passed on", async () => {
+  const change = withList((list) => list.with(0, { ...list[0], n: 3 }));
+  expect(await updated(twins, change, stripping)).toBe('{"list":[{"n":3,"extra":"a"},{"n":1,"extra":"b"}]}');
+});
+
+test.each<[string, (list: Row[]) => Row[], string]>([
+  ["alone remains", (list) => [{ ...firstOrLast(list), n: 3 }], "no unchanged field identifies"],
+  [
+    "moves to the end",
+    (list) => [...list.filter((row) => row !== firstOrLast(list)), { ...firstOrLast(list), n: 3 }],
+    "different results",
+  ],
+])(
+  "an update is refused if a deep comparison decides which of two equal elements %s",
+  async (_, change, cause) => {
+    expect(await rejection(updated(twins, withList(change), stripping))).toThrow(cause);
+  },
+);
+
+test.each<[string, (list: Row[]) => object[], [stored: string, expected: string]]>([
+  [
+    "renames one",
+    (list) => list.map((row) => ({ ...row, id: row.id === 1 ? 9 : row.id })),
+    [
+      '{"id":1,"n":0,"extra":"a"},{"id":2,"n":0,"extra":"b"}',
+      '{"id":9,"n":0,"extra":"a"},{"id":2,"n":0,"extra":"b"}',
+    ],
+  ],
+  [
+    "changes another field in each",
+    ([one, other]) => [
+      { ...one, id: 9 },
+      { ...other, n: 9 },
+    ],
+    [
+      '{"id":1,"n":1,"extra":"a"},{"id":2,"n":2,"extra":"b"}',
+      '{"id":9,"n":1,"extra":"a"},{"id":2,"n":9,"extra":"b"}',
+    ],
+  ],
+  [
+    "keeps a nested ID",
+    (list) => (list as { meta: Row }[]).map((row) => ({ ...row, meta: { ...row.meta, n: 2 } })),
+    [
+      '{"meta":{"id":1,"n":1},"extra":"a"},{"meta":{"id":2,"n":1},"extra":"b"}',
+      '{"meta":{"id":1,"n":2},"extra":"a"},{"meta":{"id":2,"n":2},"extra":"b"}',
+    ],
+  ],
+  [
+    "gives one the defaults of another",
+    ([one, other]) => [{ ...one }, { ...one, ...other }],
+    ['{"id":1,"n":5},{"id":2,"extra":"b"}', '{"id":1,"n":5},{"id":2,"extra":"b","n":5}'],
+  ],
+])(
+  "a change that spreads all elements keeps their fields if it %s",
+  async (_, change, [stored, expected]) => {
+    expect(await updated(`{"list":[${stored}]}`, withList(change), stripping)).toBe(`{"list":[${expected}]}`);
+  },
+);
+
+test("a change with a spread may keep the original under a name that varies", async () => {
+  let count = 0;
+  const archiving = withMembers((value) => ({
+    owner: { ...value["owner"], n: 2 },
+    [`v${(count += 1)}`]: value["owner"],
+  }));
+  expect(await updated(owner, archiving, stripping)).toBe('{"owner":{"n":2,"extra":"a"},"v3":{"n":1}}');
+});
