@@ -51,7 +51,14 @@ export function resolveLinks(
   links: readonly AclLink[] | null,
   { table, what, trustsIds = false }: LinkRules,
 ): readonly AclLink[] | null {
-  const ids = (links ?? []).map(({ ID, Name }) => {
+  // Each lookup decodes a row, which may be large.
+  const distinct = new Map<string, AclLink>();
+  for (const link of links ?? []) {
+    const key = link.ID === "" ? `name ${link.Name.toLowerCase()}` : `ID ${link.ID}`;
+    if (!distinct.has(key)) distinct.set(key, link);
+  }
+
+  const ids = [...distinct.values()].map(({ ID, Name }) => {
     if (ID === "") {
       const named = table.named(scope, Name);
       if (named === undefined) throw new RpcError(`No such ACL ${what} with name ${quoteGo(Name)}`);
