@@ -34,6 +34,7 @@ describeInBrowser("the UI's writers of ACL objects and namespaces", () => {
 
       await name.fill("second");
       await page.getByText("Logged in", { exact: true }).click();
+      page.once("dialog", (question) => void question.accept());
       await button(page, "Log out").click();
       await logInAgain(page, federation.token);
       expect([await name.inputValue(), await isUnloadRefused()]).toEqual(["", false]);

@@ -160,7 +160,8 @@ async function checkDraft(row: UiRow, fieldOf: (page: Page) => Locator): Promise
 
   await row.prepare(page, context);
   const typed = await fieldOf(page).inputValue();
-  expect(await readStorage()).toBe(storage);
+  // Only an empty entry tells other tabs that this one has a draft.
+  expect((await readStorage()).replace(/"proconsul-unsaved [\d.e-]+":""/u, "")).toBe(storage);
 
   const questions: string[] = [];
   page.on("dialog", (question) => {
