@@ -41,7 +41,10 @@ if (!(seconds > 0) || !Number.isSafeInteger(seed)) throw new Error("--seconds an
 const graph = new ImportGraph(root);
 const seeded = graph.dependentsOf(graph.filesMatching(/from "fast-check"/u));
 const starters = processStarters(graph);
-const files = testFiles(root).filter((path) => seeded.has(path) && isQuick(path, starters));
+/** Includes the long unit tests. The simulators have their own trials. */
+const isWanted = (path: string): boolean =>
+  path.startsWith("src/") ? !starters.has(path) : isQuick(path, starters);
+const files = testFiles(root).filter((path) => seeded.has(path) && isWanted(path));
 const folder = mkdtempSync(join(tmpdir(), "test-results-"));
 const deadline = AbortSignal.timeout(seconds * 1_000);
 deadline.addEventListener("abort", endTests);
