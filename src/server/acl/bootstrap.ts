@@ -22,7 +22,7 @@ import {
 } from "../context.ts";
 import { unlessRefused } from "../refused.ts";
 import { requireAcls, freshId, isPrimary, isUuid } from "./common.ts";
-import { withTokenLinkNames } from "./links.ts";
+import { withTokenLinkNames } from "./links/links.ts";
 import { isInUse } from "./token-writer.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Log } from "../../lib/log.ts";

@@ -14,7 +14,7 @@ import type { AclPolicy, AclRole, AclToken } from "../../wire/structs/acl.ts";
 import type { ExpandedTokenInfo } from "../../wire/structs/acl-requests.ts";
 import type { ServerContext } from "../context.ts";
 import { requireAcls } from "./common.ts";
-import { withRoleLinkNames, linkedRows } from "./links.ts";
+import { withRoleLinkNames, linkedRows } from "./links/links.ts";
 import type { Scope } from "../../state/store/scope.ts";
 import { requireBoundedRules } from "../../acl/rules-limit.ts";
 

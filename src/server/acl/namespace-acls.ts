@@ -12,7 +12,7 @@ import { RpcError } from "../../wire/rpc/method.ts";
 import { type AclLink, AclPolicy } from "../../wire/structs/acl.ts";
 import type { Caller, ServerContext } from "../context.ts";
 import { requireCurrentDatacenters } from "./common.ts";
-import { resolveLinks } from "./links.ts";
+import { resolveLinks } from "./links/links.ts";
 
 /**
  * Resolves the policy and role defaults of a written namespace to IDs. They can give its tokens any permission, so

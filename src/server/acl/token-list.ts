@@ -11,7 +11,7 @@ import { RpcError } from "../../wire/rpc/method.ts";
 import type { AclLink, AclToken, AclTokenListStub } from "../../wire/structs/acl.ts";
 import type { AclTokenListRequest } from "../../wire/structs/acl-requests.ts";
 import type { ServerContext } from "../context.ts";
-import { withTokenLinkNames } from "./links.ts";
+import { withTokenLinkNames } from "./links/links.ts";
 import type { Scope } from "../../state/store/scope.ts";
 
 type Wanted = Infer<typeof AclTokenListRequest>;

@@ -16,7 +16,7 @@ import { checkRowSize } from "../namespaces/row-limits.ts";
 import { unlessRefused } from "../refused.ts";
 import { freshId, hasLocalTokens, isPrimary } from "./common.ts";
 import { storedNodeIdentities, storedServiceIdentities } from "./identities.ts";
-import { linkedRows, resolveLinks, withTokenLinkNames } from "./links.ts";
+import { linkedRows, resolveLinks, withTokenLinkNames } from "./links/links.ts";
 import { normalizeTemplatedPolicies } from "./templated-policies.ts";
 import { draftToken, type TokenWrite } from "./token-rules/token-rules.ts";
 import { aclStamp, type Origin } from "../change-stamp.ts";

@@ -6,7 +6,7 @@ import { StateStore } from "../../../state/store/store.ts";
 import { RpcError } from "../../../wire/rpc/method.ts";
 import { AclRole, type AclNodeIdentity, type AclServiceIdentity } from "../../../wire/structs/acl.ts";
 import { storedNodeIdentities, storedServiceIdentities } from "../identities.ts";
-import { linkedRows } from "../links.ts";
+import { linkedRows } from "../links/links.ts";
 
 function randomList<T>(draw: Draw, make: () => T): readonly (T | null)[] | null {
   if (draw.chance(1, 8)) return null;

@@ -3,13 +3,13 @@
  *
  * Links to deleted rows are omitted. Source: the fixup functions in Consul's state/acl.go.
  */
-import type { LinkedRows } from "../../acl/rules-limit.ts";
-import { uuidProblem } from "../../state/store/uuid-index.ts";
-import { quoteGo } from "../../lib/go/quote.ts";
-import { aclPolicies, aclRoles, aclTokens, withLinkNames, type AclTable } from "../../state/acl/tables.ts";
-import { RpcError } from "../../wire/rpc/method.ts";
-import type { AclLink, AclRole, AclToken } from "../../wire/structs/acl.ts";
-import type { Scope } from "../../state/store/scope.ts";
+import type { LinkedRows } from "../../../acl/rules-limit.ts";
+import { uuidProblem } from "../../../state/store/uuid-index.ts";
+import { quoteGo } from "../../../lib/go/quote.ts";
+import { aclPolicies, aclRoles, aclTokens, withLinkNames, type AclTable } from "../../../state/acl/tables.ts";
+import { RpcError } from "../../../wire/rpc/method.ts";
+import type { AclLink, AclRole, AclToken } from "../../../wire/structs/acl.ts";
+import type { Scope } from "../../../state/store/scope.ts";
 
 type Named = Pick<AclTable<{ readonly ID: string; readonly Name: string }>, "get" | "named">;
 

@@ -1,5 +1,5 @@
 import { expect, mock, test } from "bun:test";
-import type { Scope } from "../../state/store/scope.ts";
+import type { Scope } from "../../../state/store/scope.ts";
 import { resolveLinks } from "./links.ts";
 
 const [web, db] = ["11111111-1111-1111-1111-111111111111", "22222222-2222-2222-2222-222222222222"];
