@@ -3,7 +3,7 @@ import { isSameValue } from "../../lib/collections/same-value.ts";
 import { linkToStored } from "./json-links.ts";
 import { findOwners, Origins } from "./json-origins.ts";
 import { checkTrace } from "./json-trace.ts";
-import { compact, newIntern, toTree, withObjectsOf } from "./json-tree.ts";
+import { compact, newIntern, toTree, withObjectsOf, type Intern, type JsonNode } from "./json-tree.ts";
 import { droppedNames, keepUnseen, type Versions } from "./json-update.ts";
 
 const encoder = new TextEncoder();
@@ -50,6 +50,13 @@ interface TracedEdit<T> {
   readonly end: () => void;
 }
 
+/** The parser's result for a stored document, with the trees of both. */
+interface ParsedDocument<T> extends Pick<Versions, "stored" | "seen"> {
+  readonly value: T;
+  readonly owners: ReadonlySet<JsonNode>;
+  readonly intern: Intern;
+}
+
 /** A codec whose values may lack parts of the stored bytes. */
 export interface LossyCodec<T> extends KvCodec<T> {
   /** The result encodes a changed value with those parts, and throws if it cannot keep them. */
@@ -60,7 +67,7 @@ export function jsonCodec<T>(parser: Parser<T> = (value) => value as T): LossyCo
   const parse = (value: unknown): T => (typeof parser === "function" ? parser(value) : parser.parse(value));
   const reread = (text: string): unknown => parseJson(jsonOf(parse(parseJson(text))));
 
-  const read = (text: string) => {
+  const read = (text: string): ParsedDocument<T> => {
     const [parsed, intern] = [parseJson(text), newIntern()];
     // Each tree is built before the next step can change its objects.
     const stored = toTree(parsed, text, intern);
