@@ -20,6 +20,14 @@ export function findOwners(seen: JsonNode): Set<JsonNode> {
   return new Set(owners.filter(({ object }) => object !== undefined && byObject.get(object)?.length === 1));
 }
 
+/** Returns the objects without dropped fields that share a list with an owner, which their spread may come to equal. */
+export function findNeighbors(seen: JsonNode, owners: ReadonlySet<JsonNode>): JsonNode[] {
+  return walk(seen)
+    .filter(({ kind, children }) => kind === "list" && children.values().some((one) => owners.has(one)))
+    .flatMap(({ children }) => [...children.values()].filter((one) => !owners.has(one)))
+    .filter(({ kind, dropped = [] }) => kind === "object" && dropped.length === 0);
+}
+
 export class Origins {
   readonly #marked = new Map<symbol, JsonNode>();
   /** The marked objects and their known copies. */

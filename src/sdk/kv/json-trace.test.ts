@@ -150,3 +150,39 @@ test("a change with a spread may keep the original under a name that varies", as
   }));
   expect(await updated(owner, archiving, stripping)).toBe('{"owner":{"n":2,"extra":"a"},"v3":{"n":1}}');
 });
+
+test("a spread gets nothing of a removed element that it comes to equal", async () => {
+  const renaming = withList(([row]) => [{ ...row, id: 2 }]);
+  expect(await updated('{"list":[{"id":1,"extra":"a"},{"id":2,"extra":"b"}]}', renaming, stripping)).toBe(
+    '{"list":[{"id":2,"extra":"a"}]}',
+  );
+  expect(await rejection(updated('{"list":[{"id":1},{"id":2,"extra":"b"}]}', renaming, stripping))).toThrow(
+    "fields that the parser drops",
+  );
+});
+
+test("the spread of a neighbor needs an ID if the change also removes an element with dropped fields", async () => {
+  const change = withList((list) => [{ ...firstOrLast(list), n: 3 }]);
+  expect(await rejection(updated('{"list":[{"n":1,"extra":"a"},{"n":2}]}', change, stripping))).toThrow(
+    "no unchanged field identifies",
+  );
+});
+
+test("an update may remove an element with dropped fields while it spreads those without", async () => {
+  const change = withList((list) => list.slice(1).map((row) => ({ ...row, n: 2 })));
+  expect(await updated('{"list":[{"id":1,"extra":"a"},{"id":2},{"id":3}]}', change, stripping)).toBe(
+    '{"list":[{"id":2,"n":2},{"id":3,"n":2}]}',
+  );
+});
+
+test("spreads of elements without dropped fields need no ID, and keep no mark", async () => {
+  const copies: Row[] = [];
+  const change = withList(([first, ...rest]) => {
+    copies.push(...rest.map((row) => ({ ...row, n: 0 })));
+    return [{ ...first, n: 0 }, ...copies.slice(-2)];
+  });
+  expect(await updated('{"list":[{"id":1,"extra":"a"},{"n":1},{"n":2}]}', change, stripping)).toBe(
+    '{"list":[{"id":1,"extra":"a","n":0},{"n":0},{"n":0}]}',
+  );
+  expect(copies.flatMap((row) => Object.getOwnPropertySymbols(row))).toEqual([]);
+});

@@ -73,8 +73,8 @@ interface Replaced {
 /** Values by path. A nested list counts as one value. */
 type Fields = ReadonlyMap<string, string>;
 
-/** Tests whether a spread could as well be that of another replaced element of its list. */
-function hasAmbiguousSpread({ marked, origins, intern }: Trace): boolean {
+/** Tests whether a spread could as well be that of another replaced element of its list, and one is an owner. */
+function hasAmbiguousSpread({ marked, owners, origins, intern }: Trace): boolean {
   const results = walk(marked.wanted);
   const passedOn = new Set(results.map(({ object }) => object));
   const resultTexts = new Set(results.map(({ text }) => text));
@@ -98,7 +98,10 @@ function hasAmbiguousSpread({ marked, origins, intern }: Trace): boolean {
     const replaced = children.values().filter((one) => one.kind === "object" && !passedOn.has(one.object));
     const uncertain = withoutIdentified(replaced.map(toReplaced).toArray(), resultTexts);
     return groupByKeptFields(uncertain).some(
-      (group) => group.length > 1 && group.some(({ changed }) => changed !== undefined),
+      (group) =>
+        group.length > 1 &&
+        group.some(({ node }) => owners.has(node)) &&
+        group.some(({ changed }) => changed !== undefined),
     );
   });
 }

@@ -15,6 +15,8 @@ export interface Versions {
   readonly wanted: JsonNode;
   /** The seen objects that each object of `wanted` is, or was spread from. */
   readonly origins: ReadonlyMap<JsonNode, readonly JsonNode[]>;
+  /** The objects of `wanted` that were spread from an owner's neighbor in a list. */
+  readonly neighborSpreads: ReadonlySet<JsonNode>;
   /** The seen objects whose spreads `origins` omits. */
   readonly untraced: ReadonlySet<JsonNode>;
 }
@@ -42,9 +44,10 @@ export function keepUnseen(roots: Versions, keeps: (name: string) => boolean): s
   /** The predecessors of the values that only their place identifies. */
   const predecessors = new Map<JsonNode, JsonNode | undefined>();
 
-  /** Tests whether another copy, or the original in a new place, may have an equal claim to the parts of `place`. */
+  /** Tests whether `wanted` may come from another object, or share its claim to the parts of `place`. */
   const isContested = (wanted: JsonNode, place: JsonNode): boolean =>
-    roots.untraced.has(place) || (hasDropped(place) && roots.origins.get(wanted)?.includes(place) === true);
+    roots.untraced.has(place) ||
+    (hasDropped(place) && (roots.origins.has(wanted) || roots.neighborSpreads.has(wanted)));
 
   /** `place` is the seen value of the same name, or an equal element. `isOwned` says that its parent is certain. */
   const render = (wanted: JsonNode, place: JsonNode | undefined, isOwned: boolean): string => {
@@ -93,7 +96,7 @@ export function keepUnseen(roots: Versions, keeps: (name: string) => boolean): s
   const json = render(roots.wanted, roots.seen, true);
 
   // A value that is gone may live on in a new one.
-  const hasNewObject = added.some(({ kind }) => kind === "object");
+  const hasNewObject = added.some((node) => node.kind === "object" && !roots.neighborSpreads.has(node));
   const placed = [...predecessors].filter(([node, seen]) => seen?.kind === "object" && node !== roots.wanted);
   const changed = new Set(placed.flatMap(([{ text }, seen]) => (text === seen?.text ? [] : text)));
   const mayLiveOn = (node: JsonNode): boolean =>
