@@ -1,7 +1,7 @@
 import type { KvCodec, Parser } from "./types.ts";
 import { isSameValue } from "../../lib/collections/same-value.ts";
 import { linkToStored } from "./json-links.ts";
-import { findNeighbors, findOwners, Origins } from "./json-origins.ts";
+import { findNeighbors, findOwners, Origins, successorsOf } from "./json-origins.ts";
 import { checkTrace } from "./json-trace.ts";
 import { compact, newIntern, toTree, withObjectsOf, type Intern, type JsonNode } from "./json-tree.ts";
 import { droppedNames, keepUnseen, type Versions } from "./json-update.ts";
@@ -57,11 +57,6 @@ interface ParsedDocument<T> extends Pick<Versions, "stored" | "seen"> {
   readonly intern: Intern;
 }
 
-const noSpreads: Pick<Versions, "origins" | "neighborSpreads"> = {
-  origins: new Map(),
-  neighborSpreads: new Set(),
-};
-
 /** A codec whose values may lack parts of the stored bytes. */
 export interface LossyCodec<T> extends KvCodec<T> {
   /** The result encodes a changed value with those parts, and throws if it cannot keep them. */
@@ -96,7 +91,7 @@ export function jsonCodec<T>(parser: Parser<T> = (value) => value as T): LossyCo
     const { value, stored, seen, owners, intern } = read(text);
     const encode = (changed: T): Uint8Array => {
       const wanted = toTree(changed, jsonOf(changed), intern);
-      return rewrite(bytes, toJson({ stored, seen, wanted, ...noSpreads, untraced: owners }));
+      return rewrite(bytes, toJson({ stored, seen, wanted, origins: new Map(), untraced: owners }));
     };
     return { value, encode, trace: owners.size === 0 ? undefined : () => traceTrees(bytes, text) };
   };
@@ -104,23 +99,22 @@ export function jsonCodec<T>(parser: Parser<T> = (value) => value as T): LossyCo
   const traceTrees = (bytes: Uint8Array, text: string): TracedEdit<T> => {
     const { value: marked, stored, seen, owners, intern } = read(text);
     const unmarked = parse(parseJson(text));
-    const unmarkedSeen = withObjectsOf(unmarked, seen);
+    const unmarkedSeen = toTree(unmarked, jsonOf(unmarked), intern);
     const [marks, neighborMarks] = [new Origins(owners), new Origins(findNeighbors(seen, owners))];
 
     const encode = (changed: T, traced: T): Uint8Array => {
       // Marks can affect the values of a traced run, so it contributes only its objects.
       const wanted = toTree(traced, jsonOf(changed), intern);
-      const [origins, neighborOrigins] = [marks.find(wanted), neighborMarks.find(wanted)];
+      const origins = new Map([...successorsOf(wanted, neighborMarks.find(wanted)), ...marks.find(wanted)]);
       checkTrace({
         marked: { seen, wanted },
         unmarked: { seen: unmarkedSeen, wanted: withObjectsOf(changed, wanted) },
         markedResult: toTree(undefined, jsonOf(traced), intern),
         owners,
-        origins: new Map([...neighborOrigins, ...origins]),
+        origins,
         intern,
       });
-      const neighborSpreads = new Set(neighborOrigins.keys());
-      return rewrite(bytes, toJson({ stored, seen, wanted, origins, neighborSpreads, untraced: new Set() }));
+      return rewrite(bytes, toJson({ stored, seen, wanted, origins, untraced: new Set() }));
     };
     const end = (): void => {
       marks.unmark();

@@ -7,11 +7,16 @@
  */
 import { isRounded, walk, type JsonNode } from "./json-tree.ts";
 
+/** The seen objects that each object of a change's result is, or was spread from. */
+export type OriginMap = ReadonlyMap<JsonNode, readonly JsonNode[]>;
+
 /** Returns the objects that have such a part, unless their place identifies them. */
 export function findOwners(seen: JsonNode): Set<JsonNode> {
   const nodes = walk(seen);
   const byObject = Map.groupBy(nodes, ({ object }) => object);
-  const [rounded, ambiguous] = [holdersOf(nodes, isRounded), holdersOf(nodes, newTwinTest(nodes))];
+  const holdersOfStored = (matches: (stored: JsonNode) => boolean): Set<JsonNode> =>
+    holdersOf(nodes, ({ stored }) => stored?.children.values().some(matches) === true);
+  const [rounded, ambiguous] = [holdersOfStored(isRounded), holdersOfStored(newTwinTest(nodes))];
   const owners = nodes.flatMap((parent) =>
     [...parent.children.values()].filter((node) =>
       needsMark(node, parent.kind === "list" ? rounded : ambiguous),
@@ -20,12 +25,34 @@ export function findOwners(seen: JsonNode): Set<JsonNode> {
   return new Set(owners.filter(({ object }) => object !== undefined && byObject.get(object)?.length === 1));
 }
 
-/** Returns the objects without dropped fields that share a list with an owner, which their spread may come to equal. */
+/** Returns the other objects in the lists that hold an owner at any depth. Their spreads are not new objects. */
 export function findNeighbors(seen: JsonNode, owners: ReadonlySet<JsonNode>): JsonNode[] {
-  return walk(seen)
-    .filter(({ kind, children }) => kind === "list" && children.values().some((one) => owners.has(one)))
-    .flatMap(({ children }) => [...children.values()].filter((one) => !owners.has(one)))
-    .filter(({ kind, dropped = [] }) => kind === "object" && dropped.length === 0);
+  const holders = holdersOf(walk(seen), (node) => owners.has(node));
+  return elementsOf([...holders]).filter(
+    (node) => node.kind === "object" && !owners.has(node) && (node.dropped ?? []).length === 0,
+  );
+}
+
+/** Returns the origins of the list elements that are the only thing left of a neighbor. */
+export function successorsOf(wanted: JsonNode, origins: OriginMap): OriginMap {
+  const sole = soleOrigins(origins);
+  return new Map(
+    elementsOf(walk(wanted)).flatMap((node) => {
+      const origin = sole.get(node);
+      return origin === undefined ? [] : [[node, [origin]] as const];
+    }),
+  );
+}
+
+/** Maps each object to the one origin of which nothing else is left. Its other origins are only patterns. */
+export function soleOrigins(origins: OriginMap): Map<JsonNode, JsonNode> {
+  const claims = Map.groupBy([...origins.values()].flat(), (origin) => origin);
+  const sole = new Map<JsonNode, JsonNode>();
+  for (const [node, sources] of origins) {
+    const [origin, ...others] = sources.filter((source) => claims.get(source)?.length === 1);
+    if (origin !== undefined && others.length === 0) sole.set(node, origin);
+  }
+  return sole;
 }
 
 export class Origins {
@@ -44,7 +71,7 @@ export class Origins {
   }
 
   /** Returns the marked objects that each object in `wanted` is, or was copied from. */
-  find(wanted: JsonNode): Map<JsonNode, readonly JsonNode[]> {
+  find(wanted: JsonNode): OriginMap {
     const origins = new Map<JsonNode, readonly JsonNode[]>();
     for (const node of walk(wanted)) {
       const found = this.#marksOf(node).flatMap((mark) => this.#marked.get(mark) ?? []);
@@ -69,6 +96,10 @@ export class Origins {
   }
 }
 
+function elementsOf(nodes: readonly JsonNode[]): JsonNode[] {
+  return nodes.flatMap(({ kind, children }) => (kind === "list" ? [...children.values()] : []));
+}
+
 function needsMark(node: JsonNode, holders: ReadonlySet<JsonNode>): boolean {
   const { kind, dropped = [] } = node;
   return kind === "object" && (dropped.length > 0 || holders.has(node));
@@ -84,12 +115,11 @@ function newTwinTest(nodes: readonly JsonNode[]): (stored: JsonNode) => boolean 
   return (stored) => twins.has(stored);
 }
 
-/** Returns the values that have a matching stored part at any depth. `nodes` has parents before their children. */
-function holdersOf(nodes: readonly JsonNode[], matches: (stored: JsonNode) => boolean): Set<JsonNode> {
+/** Returns the values that match, or hold one that does. `nodes` has parents before their children. */
+function holdersOf(nodes: readonly JsonNode[], matches: (node: JsonNode) => boolean): Set<JsonNode> {
   const found = new Set<JsonNode>();
   for (const node of nodes.toReversed()) {
-    const hasOwn = node.stored?.children.values().some(matches) === true;
-    if (hasOwn || node.children.values().some((child) => found.has(child))) found.add(node);
+    if (matches(node) || node.children.values().some((child) => found.has(child))) found.add(node);
   }
   return found;
 }

@@ -156,8 +156,8 @@ test("a spread gets nothing of a removed element that it comes to equal", async 
   expect(await updated('{"list":[{"id":1,"extra":"a"},{"id":2,"extra":"b"}]}', renaming, stripping)).toBe(
     '{"list":[{"id":2,"extra":"a"}]}',
   );
-  expect(await rejection(updated('{"list":[{"id":1},{"id":2,"extra":"b"}]}', renaming, stripping))).toThrow(
-    "fields that the parser drops",
+  expect(await updated('{"list":[{"id":1},{"id":2,"extra":"b"}]}', renaming, stripping)).toBe(
+    '{"list":[{"id":2}]}',
   );
 });
 
@@ -185,4 +185,55 @@ test("spreads of elements without dropped fields need no ID, and keep no mark", 
     '{"list":[{"id":1,"extra":"a","n":0},{"n":0},{"n":0}]}',
   );
   expect(copies.flatMap((row) => Object.getOwnPropertySymbols(row))).toEqual([]);
+});
+
+test("an update may remove a nested element while it spreads the parents", async () => {
+  const change = withList((list) =>
+    (list as Document[]).map((row) => ({ ...row, list: row.list.filter(({ id }) => id !== 3) })),
+  );
+  const stored = '{"list":[{"id":1,"list":[{"id":3,"extra":"a"},{"id":4,"extra":"b"}]},{"id":2,"list":[]}]}';
+  expect(await updated(stored, change, stripping)).toBe(stored.replace('{"id":3,"extra":"a"},', ""));
+});
+
+test.each<[string, (list: Row[]) => Row[]]>([
+  ["is passed on", ([first, second]) => [first!, { ...first, ...structuredClone(second) }]],
+  ["is spread twice", (list) => list.map(({ id = 0 }) => ({ ...list[0], id }))],
+])("an element cannot be rebuilt on the spread of a neighbor that %s", async (_, change) => {
+  const stored = '{"list":[{"id":1,"n":1},{"id":2,"extra":"b"}]}';
+  expect(await rejection(updated(stored, withList(change), stripping))).toThrow(
+    "fields that the parser drops",
+  );
+});
+
+test("a neighbor's spread outside a list does not excuse the loss of another object's fields", async () => {
+  const change = withMembers(({ owner: old, list }) => {
+    const [first, ...rest] = list as unknown as Row[];
+    return { owner: { ...structuredClone(old), ...first }, list: rest };
+  });
+  const stored = '{"owner":{"n":1,"extra":"a"},"list":[{"id":1},{"id":2,"extra":"b"}]}';
+  expect(await rejection(updated(stored, change, stripping))).toThrow("fields that the parser drops");
+});
+
+const sections = '{"extra":"a","db":{"n":1,"extra":"b"},"base":{"id":1,"extra":"c"}}';
+
+test.each<[string, (members: Members) => unknown, string]>([
+  [
+    "an object that takes defaults from another",
+    ({ db, base }) => ({ db: { ...base, ...db, n: 2 }, base }),
+    '{"extra":"a","db":{"n":2,"extra":"b","id":1},"base":{"id":1,"extra":"c"}}',
+  ],
+  [
+    "a document into which one of its objects is merged",
+    ({ db, base }) => ({ ...base, db: { ...db, n: 2 } }),
+    '{"extra":"a","db":{"n":2,"extra":"b"},"id":1}',
+  ],
+])("%s keeps its own dropped fields", async (_, change, expected) => {
+  expect(await updated(sections, withMembers(change), stripping)).toBe(expected);
+});
+
+test("a change with a spread allows a parser's default that varies", async () => {
+  let count = 10;
+  const stamping = (value: unknown): unknown => ({ id: (count += 1), ...(stripping(value) as Members) });
+  const change = withMembers((value) => ({ ...value, owner: { ...value["owner"], n: 2 } }));
+  expect(await updated(owner, change, stamping)).toBe('{"owner":{"n":2,"extra":"a"},"id":14}');
 });

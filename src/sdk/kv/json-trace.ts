@@ -4,6 +4,7 @@
  * A mark can change which element a deep comparison selects. So both runs must give the same JSON and pass on the same
  * objects, and the fields that a spread keeps must identify its element.
  */
+import type { OriginMap } from "./json-origins.ts";
 import { countBy, pathsOf, walk, type Intern, type JsonNode } from "./json-tree.ts";
 
 /** The trees of both runs have the same shape, and each has the objects of its own run. */
@@ -18,8 +19,7 @@ interface Trace {
   /** The result of the run with marks, with its own values. */
   readonly markedResult: JsonNode;
   readonly owners: ReadonlySet<JsonNode>;
-  /** The seen objects that each object of the marked result is, or was spread from. */
-  readonly origins: ReadonlyMap<JsonNode, readonly JsonNode[]>;
+  readonly origins: OriginMap;
   readonly intern: Intern;
 }
 
@@ -33,9 +33,12 @@ export function checkTrace(trace: Trace): void {
   }
 }
 
-/** Allows strings and numbers to differ if they are new, such as the time. */
-function hasSameValues({ marked, markedResult }: Trace): boolean {
-  const known = new Set(walk(marked.seen).map(({ text }) => text)).union(new Set(["true", "false", "null"]));
+/** Allows strings and numbers to differ if the change or the parser has made them, such as the time. */
+function hasSameValues({ marked, unmarked, markedResult }: Trace): boolean {
+  const textsOf = ({ seen }: Run): Set<string> => new Set(walk(seen).map(({ text }) => text));
+  const known = textsOf(marked)
+    .intersection(textsOf(unmarked))
+    .union(new Set(["true", "false", "null"]));
   const agree = (one: JsonNode | undefined, other: JsonNode): boolean => {
     if (one?.kind !== other.kind || one.children.size !== other.children.size) return false;
     if (one.text === other.text) return true;

@@ -5,6 +5,7 @@
  * Such a part follows its owner: the key, the same JavaScript object, its only spread, or an equal copy. Any other
  * object is new, so it gets no dropped field, and an update that may lose one this way fails.
  */
+import { soleOrigins, type OriginMap } from "./json-origins.ts";
 import { isRounded, joinJson, walk, type JsonNode } from "./json-tree.ts";
 
 export interface Versions {
@@ -13,10 +14,7 @@ export interface Versions {
   readonly seen: JsonNode;
   /** The caller's result. */
   readonly wanted: JsonNode;
-  /** The seen objects that each object of `wanted` is, or was spread from. */
-  readonly origins: ReadonlyMap<JsonNode, readonly JsonNode[]>;
-  /** The objects of `wanted` that were spread from an owner's neighbor in a list. */
-  readonly neighborSpreads: ReadonlySet<JsonNode>;
+  readonly origins: OriginMap;
   /** The seen objects whose spreads `origins` omits. */
   readonly untraced: ReadonlySet<JsonNode>;
 }
@@ -32,6 +30,8 @@ export function keepUnseen(roots: Versions, keeps: (name: string) => boolean): s
   const before = walk(roots.seen);
   const byObject = Map.groupBy(before, ({ object }) => object);
   const spreadFrom = soleOrigins(roots.origins);
+  // The document keeps its own parts when one of its objects is merged into it.
+  spreadFrom.delete(roots.wanted);
   const sameObject = (node: JsonNode): JsonNode | undefined => {
     const found = node.object && byObject.get(node.object);
     return found?.length === 1 ? found[0] : spreadFrom.get(node);
@@ -44,10 +44,9 @@ export function keepUnseen(roots: Versions, keeps: (name: string) => boolean): s
   /** The predecessors of the values that only their place identifies. */
   const predecessors = new Map<JsonNode, JsonNode | undefined>();
 
-  /** Tests whether `wanted` may come from another object, or share its claim to the parts of `place`. */
+  /** Tests whether another copy, or the original in a new place, may have an equal claim to the parts of `place`. */
   const isContested = (wanted: JsonNode, place: JsonNode): boolean =>
-    roots.untraced.has(place) ||
-    (hasDropped(place) && (roots.origins.has(wanted) || roots.neighborSpreads.has(wanted)));
+    roots.untraced.has(place) || (hasDropped(place) && roots.origins.get(wanted)?.includes(place) === true);
 
   /** `place` is the seen value of the same name, or an equal element. `isOwned` says that its parent is certain. */
   const render = (wanted: JsonNode, place: JsonNode | undefined, isOwned: boolean): string => {
@@ -96,7 +95,7 @@ export function keepUnseen(roots: Versions, keeps: (name: string) => boolean): s
   const json = render(roots.wanted, roots.seen, true);
 
   // A value that is gone may live on in a new one.
-  const hasNewObject = added.some((node) => node.kind === "object" && !roots.neighborSpreads.has(node));
+  const hasNewObject = added.some(({ kind }) => kind === "object");
   const placed = [...predecessors].filter(([node, seen]) => seen?.kind === "object" && node !== roots.wanted);
   const changed = new Set(placed.flatMap(([{ text }, seen]) => (text === seen?.text ? [] : text)));
   const mayLiveOn = (node: JsonNode): boolean =>
@@ -108,18 +107,6 @@ export function keepUnseen(roots: Versions, keeps: (name: string) => boolean): s
     refuse("the digits of large numbers");
   }
   return json;
-}
-
-/** Returns the origin of each object that has only one, and is the only one left of it. */
-function soleOrigins(origins: Versions["origins"]): Map<JsonNode, JsonNode> {
-  const claims = Map.groupBy([...origins.values()].flat(), (origin) => origin);
-  const sole = new Map<JsonNode, JsonNode>();
-  for (const [node, [origin, ...others]] of origins) {
-    if (origin !== undefined && others.length === 0 && claims.get(origin)?.length === 1) {
-      sole.set(node, origin);
-    }
-  }
-  return sole;
 }
 
 /** Returns the names of the fields that the parser has dropped. */
