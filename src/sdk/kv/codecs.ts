@@ -91,7 +91,10 @@ export function jsonCodec<T>(parser: Parser<T> = (value) => value as T): LossyCo
     const { value, stored, seen, owners, intern } = read(text);
     const encode = (changed: T): Uint8Array => {
       const wanted = toTree(changed, jsonOf(changed), intern);
-      return rewrite(bytes, toJson({ stored, seen, wanted, origins: new Map(), untraced: owners }));
+      return rewrite(
+        bytes,
+        toJson({ stored, seen, wanted, origins: new Map(), successors: new Map(), untraced: owners }),
+      );
     };
     return { value, encode, trace: owners.size === 0 ? undefined : () => traceTrees(bytes, text) };
   };
@@ -105,16 +108,19 @@ export function jsonCodec<T>(parser: Parser<T> = (value) => value as T): LossyCo
     const encode = (changed: T, traced: T): Uint8Array => {
       // Marks can affect the values of a traced run, so it contributes only its objects.
       const wanted = toTree(traced, jsonOf(changed), intern);
-      const origins = new Map([...successorsOf(wanted, neighborMarks.find(wanted)), ...marks.find(wanted)]);
+      const origins = marks.find(wanted);
+      const successors = successorsOf(neighborMarks.find(wanted), [seen, wanted], intern);
+      for (const node of origins.keys()) successors.delete(node);
       checkTrace({
         marked: { seen, wanted },
         unmarked: { seen: unmarkedSeen, wanted: withObjectsOf(changed, wanted) },
         markedResult: toTree(undefined, jsonOf(traced), intern),
         owners,
         origins,
+        successors,
         intern,
       });
-      return rewrite(bytes, toJson({ stored, seen, wanted, origins, untraced: new Set() }));
+      return rewrite(bytes, toJson({ stored, seen, wanted, origins, successors, untraced: new Set() }));
     };
     const end = (): void => {
       marks.unmark();

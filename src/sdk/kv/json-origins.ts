@@ -5,7 +5,7 @@
  * `Object.assign` copy it, and JSON ignores it. A deep comparison sees it, so a change runs with marks only if an
  * owner is uncertain, and the values of that run are never stored. `json-trace.ts` checks its origins.
  */
-import { isRounded, walk, type JsonNode } from "./json-tree.ts";
+import { isRounded, pathsOf, walk, type Intern, type JsonNode } from "./json-tree.ts";
 
 /** The seen objects that each object of a change's result is, or was spread from. */
 export type OriginMap = ReadonlyMap<JsonNode, readonly JsonNode[]>;
@@ -25,32 +25,38 @@ export function findOwners(seen: JsonNode): Set<JsonNode> {
   return new Set(owners.filter(({ object }) => object !== undefined && byObject.get(object)?.length === 1));
 }
 
-/** Returns the other objects in the lists that hold an owner at any depth. Their spreads are not new objects. */
+/** Returns the other objects in the lists that hold an owner at any depth. */
 export function findNeighbors(seen: JsonNode, owners: ReadonlySet<JsonNode>): JsonNode[] {
-  const holders = holdersOf(walk(seen), (node) => owners.has(node));
-  return elementsOf([...holders]).filter(
-    (node) => node.kind === "object" && !owners.has(node) && (node.dropped ?? []).length === 0,
-  );
+  return [...holdersOf(walk(seen), (node) => owners.has(node))]
+    .flatMap(({ kind, children }) => (kind === "list" ? [...children.values()] : []))
+    .filter((node) => node.kind === "object" && !owners.has(node) && (node.dropped ?? []).length === 0);
 }
 
-/** Returns the origins of the list elements that are the only thing left of a neighbor. */
-export function successorsOf(wanted: JsonNode, origins: OriginMap): OriginMap {
-  const sole = soleOrigins(origins);
+/** Maps each neighbor's only spread to that neighbor, if it has the same path. Such a spread is not a new object. */
+export function successorsOf(
+  origins: OriginMap,
+  roots: readonly JsonNode[],
+  intern: Intern,
+): Map<JsonNode, JsonNode> {
+  const entries = roots.flatMap((root) => pathsOf(root, intern, { entersLists: true }));
+  const paths = new Map(entries.map(([path, node]) => [node, path]));
   return new Map(
-    elementsOf(walk(wanted)).flatMap((node) => {
-      const origin = sole.get(node);
-      return origin === undefined ? [] : [[node, [origin]] as const];
-    }),
+    soleOrigins(origins)
+      .entries()
+      .filter(([node, origin]) => paths.get(node) === paths.get(origin)),
   );
 }
 
-/** Maps each object to the one origin of which nothing else is left. Its other origins are only patterns. */
+/** Maps each object to the origin of which it is all that is left. It may take defaults from those that are passed on. */
 export function soleOrigins(origins: OriginMap): Map<JsonNode, JsonNode> {
   const claims = Map.groupBy([...origins.values()].flat(), (origin) => origin);
+  const objects = new Set(origins.keys().map(({ object }) => object));
   const sole = new Map<JsonNode, JsonNode>();
   for (const [node, sources] of origins) {
-    const [origin, ...others] = sources.filter((source) => claims.get(source)?.length === 1);
-    if (origin !== undefined && others.length === 0) sole.set(node, origin);
+    const [origin, ...others] = sources.filter(({ object }) => !objects.has(object));
+    if (origin !== undefined && others.length === 0 && claims.get(origin)?.length === 1) {
+      sole.set(node, origin);
+    }
   }
   return sole;
 }
@@ -94,10 +100,6 @@ export class Origins {
       ? []
       : Object.getOwnPropertySymbols(object).filter((one) => this.#marked.has(one));
   }
-}
-
-function elementsOf(nodes: readonly JsonNode[]): JsonNode[] {
-  return nodes.flatMap(({ kind, children }) => (kind === "list" ? [...children.values()] : []));
 }
 
 function needsMark(node: JsonNode, holders: ReadonlySet<JsonNode>): boolean {

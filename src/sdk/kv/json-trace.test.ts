@@ -3,7 +3,15 @@ import { isDeepStrictEqual } from "node:util";
 import { rejection } from "../../lib/testing/rejection.ts";
 import { jsonCodec } from "./codecs.ts";
 import { changeValue } from "./stored-value.ts";
-import { stripping, updated, withList, withMembers, type Document, type Row } from "./testing/updates.ts";
+import {
+  stripping,
+  updated,
+  withList,
+  withMembers,
+  type Change,
+  type Document,
+  type Row,
+} from "./testing/updates.ts";
 
 const owner = '{"owner":{"n":1,"extra":"a"}}';
 const rows = '{"list":[{"id":1,"n":1,"extra":"a"},{"id":2,"n":2,"extra":"b"}]}';
@@ -214,21 +222,39 @@ test("a neighbor's spread outside a list does not excuse the loss of another obj
   expect(await rejection(updated(stored, change, stripping))).toThrow("fields that the parser drops");
 });
 
-const sections = '{"extra":"a","db":{"n":1,"extra":"b"},"base":{"id":1,"extra":"c"}}';
+test("a neighbor's spread in another list does not excuse the loss of an element's fields", async () => {
+  const change = withMembers(({ done, list }) => {
+    const [[old], [first, ...rest]] = [done, list] as unknown as [Row[], Row[]];
+    return { done: [{ ...structuredClone(old), ...first }], list: rest };
+  });
+  const stored = '{"done":[{"id":1,"extra":"a"}],"list":[{"n":1},{"n":2,"extra":"b"}]}';
+  expect(await rejection(updated(stored, change, stripping))).toThrow("fields that the parser drops");
+});
 
-test.each<[string, (members: Members) => unknown, string]>([
-  [
-    "an object that takes defaults from another",
-    ({ db, base }) => ({ db: { ...base, ...db, n: 2 }, base }),
-    '{"extra":"a","db":{"n":2,"extra":"b","id":1},"base":{"id":1,"extra":"c"}}',
-  ],
-  [
-    "a document into which one of its objects is merged",
-    ({ db, base }) => ({ ...base, db: { ...db, n: 2 } }),
-    '{"extra":"a","db":{"n":2,"extra":"b"},"id":1}',
-  ],
-])("%s keeps its own dropped fields", async (_, change, expected) => {
-  expect(await updated(sections, withMembers(change), stripping)).toBe(expected);
+test("an unchanged clone keeps its fields beside the spread of a neighbor", async () => {
+  const change = withList(([first, second]) => [structuredClone(first!), { ...second, n: 1 }]);
+  expect(await updated('{"list":[{"id":1,"extra":"a"},{"id":2}]}', change, stripping)).toBe(
+    '{"list":[{"id":1,"extra":"a"},{"id":2,"n":1}]}',
+  );
+});
+
+const sections = '{"db":{"n":1,"extra":"b"},"base":{"id":1,"extra":"c"}}';
+
+test("an object that takes defaults from another keeps its own fields, unless that one is gone", async () => {
+  const merging = withMembers(({ db, base }) => ({ db: { ...base, ...db, n: 2 }, base }));
+  expect(await updated(sections, merging, stripping)).toBe(
+    '{"db":{"n":2,"extra":"b","id":1},"base":{"id":1,"extra":"c"}}',
+  );
+  const rotating = withMembers(({ db, base }) => ({ db: { ...db, ...base }, former: { ...db } }));
+  expect(await rejection(updated(sections, rotating, stripping))).toThrow("fields that the parser drops");
+});
+
+test("an object that is merged into the document keeps its fields, unless the document has some too", async () => {
+  const merging = withMembers(({ base, ...rest }) => ({ ...rest, ...base }));
+  expect(await updated(sections, merging, stripping)).toBe('{"id":1,"extra":"c","db":{"n":1,"extra":"b"}}');
+  expect(await rejection(updated(`{"extra":"a",${sections.slice(1)}`, merging, stripping))).toThrow(
+    "fields that the parser drops",
+  );
 });
 
 test("a change with a spread allows a parser's default that varies", async () => {
@@ -236,4 +262,22 @@ test("a change with a spread allows a parser's default that varies", async () =>
   const stamping = (value: unknown): unknown => ({ id: (count += 1), ...(stripping(value) as Members) });
   const change = withMembers((value) => ({ ...value, owner: { ...value["owner"], n: 2 } }));
   expect(await updated(owner, change, stamping)).toBe('{"owner":{"n":2,"extra":"a"},"id":14}');
+});
+
+test.each<[string, string]>([
+  ["changes it", '"n":2'],
+  ["equals it", '"n":1'],
+])("an element that is spread into the document keeps its fields if it %s", async (_, field) => {
+  const restoring: Change = ({ list }) => ({ ...list[0], list: [] });
+  expect(await updated(`{${field},"list":[{"n":1,"extra":"a"}]}`, restoring, stripping)).toBe(
+    '{"n":1,"extra":"a","list":[]}',
+  );
+});
+
+test("the removal of an element that shares a value with the document runs once", async () => {
+  const change = mock((value: Document) => ({ ...value, list: [] }));
+  expect(await updated('{"n":1,"list":[{"id":1,"n":1,"extra":"a"}]}', change, stripping)).toBe(
+    '{"n":1,"list":[]}',
+  );
+  expect(change).toHaveBeenCalledTimes(1);
 });

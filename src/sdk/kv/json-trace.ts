@@ -20,6 +20,7 @@ interface Trace {
   readonly markedResult: JsonNode;
   readonly owners: ReadonlySet<JsonNode>;
   readonly origins: OriginMap;
+  readonly successors: ReadonlyMap<JsonNode, JsonNode>;
   readonly intern: Intern;
 }
 
@@ -77,13 +78,14 @@ interface Replaced {
 type Fields = ReadonlyMap<string, string>;
 
 /** Tests whether a spread could as well be that of another replaced element of its list, and one is an owner. */
-function hasAmbiguousSpread({ marked, owners, origins, intern }: Trace): boolean {
+function hasAmbiguousSpread({ marked, owners, origins, successors, intern }: Trace): boolean {
   const results = walk(marked.wanted);
   const passedOn = new Set(results.map(({ object }) => object));
   const resultTexts = new Set(results.map(({ text }) => text));
-  const spreads = new Map(
-    origins.entries().flatMap(([copy, sources]) => sources.map((source) => [source, copy] as const)),
-  );
+  const spreads = new Map([
+    ...origins.entries().flatMap(([copy, sources]) => sources.map((source) => [source, copy] as const)),
+    ...successors.entries().map(([copy, source]) => [source, copy] as const),
+  ]);
 
   const fieldsOf = (node: JsonNode): Fields => {
     const leaves = pathsOf(node, intern, { entersLists: false }).filter(([, one]) => one.kind !== "object");

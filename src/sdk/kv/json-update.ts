@@ -15,6 +15,8 @@ export interface Versions {
   /** The caller's result. */
   readonly wanted: JsonNode;
   readonly origins: OriginMap;
+  /** The seen object of each spread that had no such part. */
+  readonly successors: ReadonlyMap<JsonNode, JsonNode>;
   /** The seen objects whose spreads `origins` omits. */
   readonly untraced: ReadonlySet<JsonNode>;
 }
@@ -30,8 +32,6 @@ export function keepUnseen(roots: Versions, keeps: (name: string) => boolean): s
   const before = walk(roots.seen);
   const byObject = Map.groupBy(before, ({ object }) => object);
   const spreadFrom = soleOrigins(roots.origins);
-  // The document keeps its own parts when one of its objects is merged into it.
-  spreadFrom.delete(roots.wanted);
   const sameObject = (node: JsonNode): JsonNode | undefined => {
     const found = node.object && byObject.get(node.object);
     return found?.length === 1 ? found[0] : spreadFrom.get(node);
@@ -51,7 +51,7 @@ export function keepUnseen(roots: Versions, keeps: (name: string) => boolean): s
   /** `place` is the seen value of the same name, or an equal element. `isOwned` says that its parent is certain. */
   const render = (wanted: JsonNode, place: JsonNode | undefined, isOwned: boolean): string => {
     const isRoot = wanted === roots.wanted;
-    const own = sameObject(wanted);
+    const own = sameObject(wanted) ?? roots.successors.get(wanted);
     if (own === undefined && place?.kind === wanted.kind && isContested(wanted, place)) {
       refuse("fields that the parser drops");
     }
@@ -92,6 +92,7 @@ export function keepUnseen(roots: Versions, keeps: (name: string) => boolean): s
     return joinJson(wanted.kind, inStoredOrder(entries, seen?.stored));
   };
 
+  if (spreadFrom.has(roots.wanted) && hasDropped(roots.seen)) refuse("fields that the parser drops");
   const json = render(roots.wanted, roots.seen, true);
 
   // A value that is gone may live on in a new one.
@@ -100,13 +101,22 @@ export function keepUnseen(roots: Versions, keeps: (name: string) => boolean): s
   const changed = new Set(placed.flatMap(([{ text }, seen]) => (text === seen?.text ? [] : text)));
   const mayLiveOn = (node: JsonNode): boolean =>
     (hasDropped(node) && (hasNewObject || changed.has(node.text))) ||
-    (roots.untraced.has(node) && placed.length > 0);
+    (roots.untraced.has(node) && (placed.length > 0 || mayBeInRoot(node, roots)));
   if (before.some((node) => !kept.has(node) && mayLiveOn(node))) refuse("fields that the parser drops");
   const written = new Set(added.map(({ text }) => text));
   if (walk(roots.stored).some((node) => written.has(node.text) && isRounded(node))) {
     refuse("the digits of large numbers");
   }
   return json;
+}
+
+/** Tests whether `node` may have been spread into the document, which then has all its fields or has taken one. */
+function mayBeInRoot({ children }: JsonNode, { seen, wanted }: Versions): boolean {
+  const shared = [...children].filter(([name, { text }]) => wanted.children.get(name)?.text === text);
+  return (
+    (shared.length > 0 && shared.length === children.size) ||
+    shared.some(([name, { text }]) => seen.children.get(name)?.text !== text)
+  );
 }
 
 /** Returns the names of the fields that the parser has dropped. */
