@@ -1,7 +1,8 @@
 /** Starts a client agent of Consul. Version 1.7 panics if its ACL monitor runs before its router exists. */
 import type { LaunchedAgent } from "../../tools/harness/launch.ts";
 
-const startupPanic = /^panic: .*\(\*Client\)\.monitorACLMode/msu;
+/** The panic can interrupt a line of the log. */
+const startupPanic = /panic: .*\(\*Client\)\.monitorACLMode/su;
 const attemptsMax = 8;
 
 /** Resolves once the agent runs. Launches it again after that panic, and throws after any other failure. */
