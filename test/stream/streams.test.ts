@@ -102,6 +102,9 @@ test("every write is delivered once and in order across leader changes", async (
     "the client works",
     async () => (await client.send("/v1/kv/app/x", { method: "PUT", body: "ready" })).text === "true",
   );
+  // A slow election disconnects the subscribers. Without a history, they would get a reset instead of replaced values.
+  const rule = JSON.stringify({ Prefix: "app/", MaxVersions: 2 * writes });
+  expect((await client.send("/v1/kv-history/rule", { method: "PUT", body: rule })).text).toBe("true");
   const leader = await leaderOf(agents);
   const other = agents.find((one) => one !== leader) as ClusterAgent;
   const followers = [client, other].map((agent) => new Subscriber(`${agent.url}/v1/stream?topic=kv:app/`));
@@ -131,9 +134,9 @@ test("every write is delivered once and in order across leader changes", async (
   expect(performance.now()).toBeGreaterThan(expiresAtMs - 1);
   await until("followers hear that it is gone", () => followers.every(({ deleted }) => deleted.length > 0));
   for (const follower of followers) {
+    expect(follower.resets).toBe(0);
     expect(follower.deleted).toEqual(["app/short"]);
     expect(heardOf(follower)).toEqual(wanted);
-    expect(follower.resets).toBe(0);
   }
   // The last server loses its quorum. It may be the leader or a follower.
   const errorCounts = followers.map(({ errors }) => errors.length);
