@@ -77,15 +77,7 @@ export function jsonCodec<T>(parser: Parser<T> = (value) => value as T): LossyCo
     return { value, stored, seen, owners: findOwners(seen), intern };
   };
 
-  const toJson = (versions: Versions): string => {
-    const merge: Merge = (keeps) => keepUnseen(versions, keeps);
-    const merged = merge(() => true);
-    if (merged === versions.wanted.source) return merged;
-
-    const expected = reread(versions.wanted.source);
-    const isFaithful = (json: string): boolean => isSameValue(reread(json), expected);
-    return isFaithful(merged) ? merged : withoutRenamed(droppedNames(versions.seen), merge, isFaithful);
-  };
+  const toJson = (versions: Versions): string => mergeFaithfully(versions, reread);
 
   const editTrees = (bytes: Uint8Array, text: string): Edit<T> => {
     const { value, stored, seen, owners, intern } = read(text);
@@ -147,6 +139,17 @@ export function jsonCodec<T>(parser: Parser<T> = (value) => value as T): LossyCo
 }
 
 type Merge = (keeps: (name: string) => boolean) => string;
+
+/** Returns the wanted JSON with the unseen parts, such that the parser reads it as it would without them. */
+function mergeFaithfully(versions: Versions, reread: (text: string) => unknown): string {
+  const merge: Merge = (keeps) => keepUnseen(versions, keeps);
+  const merged = merge(() => true);
+  if (merged === versions.wanted.source) return merged;
+
+  const expected = reread(versions.wanted.source);
+  const isFaithful = (json: string): boolean => isSameValue(reread(json), expected);
+  return isFaithful(merged) ? merged : withoutRenamed(droppedNames(versions.seen), merge, isFaithful);
+}
 
 /** Each name costs a run of the parser. */
 const probedNamesMax = 32;

@@ -47,7 +47,7 @@ export function successorsOf(
   );
 }
 
-/** Maps each object to the origin of which it is all that is left. It may take defaults from those that are passed on. */
+/** Maps each object to the one origin that it alone replaces. Origins that are passed on only give it defaults. */
 export function soleOrigins(origins: OriginMap): Map<JsonNode, JsonNode> {
   const claims = Map.groupBy([...origins.values()].flat(), (origin) => origin);
   const objects = new Set(origins.keys().map(({ object }) => object));

@@ -10,6 +10,7 @@ import {
   withMembers,
   type Change,
   type Document,
+  type Members,
   type Row,
 } from "./testing/updates.ts";
 

@@ -36,6 +36,7 @@ export function keepUnseen(roots: Versions, keeps: (name: string) => boolean): s
     const found = node.object && byObject.get(node.object);
     return found?.length === 1 ? found[0] : spreadFrom.get(node);
   };
+  const originOf = (node: JsonNode): JsonNode | undefined => sameObject(node) ?? roots.successors.get(node);
   const survivors = new Set(walk(roots.wanted).map(sameObject));
   const hasDropped = ({ dropped = [] }: JsonNode): boolean =>
     dropped === "unknown" || dropped.some(([name]) => keeps(name));
@@ -51,7 +52,7 @@ export function keepUnseen(roots: Versions, keeps: (name: string) => boolean): s
   /** `place` is the seen value of the same name, or an equal element. `isOwned` says that its parent is certain. */
   const render = (wanted: JsonNode, place: JsonNode | undefined, isOwned: boolean): string => {
     const isRoot = wanted === roots.wanted;
-    const own = sameObject(wanted) ?? roots.successors.get(wanted);
+    const own = originOf(wanted);
     if (own === undefined && place?.kind === wanted.kind && isContested(wanted, place)) {
       refuse("fields that the parser drops");
     }
