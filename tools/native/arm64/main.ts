@@ -36,7 +36,7 @@ async function compile(): Promise<string> {
   const input = JSON.stringify({ agent: await packUi("agent"), sites: await packUi("sites") });
   const folder = join(root, "dist/native-arm64");
 
-  console.log(`compiling into ${folder}, which takes about ten minutes of CPU time`);
+  console.log(`compiling into ${folder}, which takes 10 to 30 minutes of CPU time`);
   execFileSync(runtime, [join(import.meta.dirname, "compile.ts"), folder], {
     input,
     stdio: ["pipe", "inherit", "inherit"],
