@@ -1,9 +1,10 @@
 /**
  * Tells a copy of an object, such as `{ ...user, age }`, from a new object with the same fields.
  *
- * An object with a part that its reader cannot see gets a property under a symbol of its own. A spread and
- * `Object.assign` copy it, and JSON ignores it. A deep comparison sees it, so a change runs with marks only if an
- * owner is uncertain, and the values of that run are never stored. `json-trace.ts` checks its origins.
+ * An owner is an object with a part that its reader cannot see. It gets a property under a symbol of its own, and so do
+ * its neighbors, the other objects in the lists around it. A spread and `Object.assign` copy it, and JSON ignores
+ * it. A deep comparison sees it, so a change runs with marks only if an owner is uncertain, and the values of that run
+ * are never stored. `json-trace.ts` checks its origins.
  */
 import { isRounded, pathsOf, walk, type Intern, type JsonNode } from "./json-tree.ts";
 

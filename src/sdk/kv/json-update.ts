@@ -15,7 +15,7 @@ export interface Versions {
   /** The caller's result. */
   readonly wanted: JsonNode;
   readonly origins: OriginMap;
-  /** The seen object of each spread that had no such part. */
+  /** Maps the only spread of an owner's neighbor to that neighbor. */
   readonly successors: ReadonlyMap<JsonNode, JsonNode>;
   /** The seen objects whose spreads `origins` omits. */
   readonly untraced: ReadonlySet<JsonNode>;
