@@ -164,6 +164,26 @@ test("an update is refused if a clone with dropped fields replaces another objec
   ).toThrow("fields that the parser drops");
 });
 
+test.each<[string, Change]>([
+  ["its neighbor in place", withList(([one, other]) => [Object.assign(one!, other)])],
+  ["its neighbor's spread, as a clone", withList(([one, other]) => [{ ...one, ...structuredClone(other) }])],
+  ["the document, as a clone", ({ list }) => ({ ...structuredClone(list[1]), list: list.slice(0, 1) })],
+])("an update is refused if it merges an element with dropped fields into %s", async (_, change) => {
+  const stored = '{"list":[{"id":1,"on":true},{"id":2,"n":2,"extra":"b"}]}';
+  expect(await rejection(updated(stored, change, stripping))).toThrow("fields that the parser drops");
+});
+
+test.each([
+  ["some of its values", '{"id":2,"n":2,"extra":"b"}'],
+  ["values that it had before", '{"id":1,"extra":"b"}'],
+  ["all its values, if it has no dropped field", '{"n":2}'],
+])("an update may remove an element while another ends with %s", async (_, removed) => {
+  const change = withList(([row]) => [Object.assign(row!, { n: 2 })]);
+  expect(await updated(`{"list":[{"id":1,"n":1,"extra":"a"},${removed}]}`, change, stripping)).toBe(
+    '{"list":[{"id":1,"n":2,"extra":"a"}]}',
+  );
+});
+
 test("an update may remove an object with dropped fields while it replaces one without", async () => {
   const change = withMembers(({ team }) => ({ team: { ...team, list: [] }, last: { n: 2 } }));
   expect(await updated('{"team":{"list":[{"n":1,"extra":"a"}]},"last":{"n":1}}', change, stripping)).toBe(

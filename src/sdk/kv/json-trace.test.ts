@@ -160,13 +160,14 @@ test("a change with a spread may keep the original under a name that varies", as
   expect(await updated(owner, archiving, stripping)).toBe('{"owner":{"n":2,"extra":"a"},"v3":{"n":1}}');
 });
 
-test("a spread gets nothing of a removed element that it comes to equal", async () => {
+test("a spread gets nothing of a removed element whose ID it takes", async () => {
   const renaming = withList(([row]) => [{ ...row, id: 2 }]);
-  expect(await updated('{"list":[{"id":1,"extra":"a"},{"id":2,"extra":"b"}]}', renaming, stripping)).toBe(
-    '{"list":[{"id":2,"extra":"a"}]}',
+  const removed = '{"id":2,"n":2,"extra":"b"}';
+  expect(await updated(`{"list":[{"id":1,"n":1,"extra":"a"},${removed}]}`, renaming, stripping)).toBe(
+    '{"list":[{"id":2,"n":1,"extra":"a"}]}',
   );
-  expect(await updated('{"list":[{"id":1},{"id":2,"extra":"b"}]}', renaming, stripping)).toBe(
-    '{"list":[{"id":2}]}',
+  expect(await updated(`{"list":[{"id":1,"n":1},${removed}]}`, renaming, stripping)).toBe(
+    '{"list":[{"id":2,"n":1}]}',
   );
 });
 

@@ -21,6 +21,9 @@ export interface Versions {
   readonly untraced: ReadonlySet<JsonNode>;
 }
 
+/** A value before and after its change. */
+type Revision = Pick<Versions, "seen" | "wanted">;
+
 function refuse(part: string): never {
   throw new Error(
     `the update may lose ${part}: keep, spread or change their object, and add new ones in another update`,
@@ -44,6 +47,7 @@ export function keepUnseen(roots: Versions, keeps: (name: string) => boolean): s
   const added: JsonNode[] = [];
   /** The predecessors of the values that only their place identifies. */
   const predecessors = new Map<JsonNode, JsonNode | undefined>();
+  const revisions: Revision[] = [];
 
   /** Tests whether another copy, or the original in a new place, may have an equal claim to the parts of `place`. */
   const isContested = (wanted: JsonNode, place: JsonNode): boolean =>
@@ -65,6 +69,7 @@ export function keepUnseen(roots: Versions, keeps: (name: string) => boolean): s
     if (seen === undefined) added.push(wanted);
     else if (isCertain) kept.add(seen);
     if (own === undefined) predecessors.set(wanted, seen);
+    if (seen?.kind === "object" && !isEqual) revisions.push({ seen, wanted });
     return renderChildren(wanted, seen, isCertain);
   };
 
@@ -100,8 +105,9 @@ export function keepUnseen(roots: Versions, keeps: (name: string) => boolean): s
   const hasNewObject = added.some(({ kind }) => kind === "object");
   const placed = [...predecessors].filter(([node, seen]) => seen?.kind === "object" && node !== roots.wanted);
   const changed = new Set(placed.flatMap(([{ text }, seen]) => (text === seen?.text ? [] : text)));
+  const isMerged = newMergeTest(revisions);
   const mayLiveOn = (node: JsonNode): boolean =>
-    (hasDropped(node) && (hasNewObject || changed.has(node.text))) ||
+    (hasDropped(node) && (hasNewObject || changed.has(node.text) || isMerged(node))) ||
     (roots.untraced.has(node) && (placed.length > 0 || mayBeInRoot(node, roots)));
   if (before.some((node) => !kept.has(node) && mayLiveOn(node))) refuse("fields that the parser drops");
   const written = new Set(added.map(({ text }) => text));
@@ -109,6 +115,27 @@ export function keepUnseen(roots: Versions, keeps: (name: string) => boolean): s
     refuse("the digits of large numbers");
   }
   return json;
+}
+
+/** Returns a test of whether a change has given another object all the fields of `node`, as `Object.assign` does. */
+function newMergeTest(revisions: readonly Revision[]): (node: JsonNode) => boolean {
+  const fieldsOf = ({ children }: JsonNode): string[] =>
+    Array.from(children, ([name, { text }]) => JSON.stringify([name, text]));
+  const holders = new Map<string, Revision[]>();
+  for (const revision of revisions) {
+    for (const field of fieldsOf(revision.wanted))
+      holders.getOrInsertComputed(field, () => []).push(revision);
+  }
+
+  return (node) => {
+    const hasAll = ({ children }: JsonNode): boolean =>
+      node.children.entries().every(([name, { text }]) => children.get(name)?.text === text);
+    // The holders of its rarest field are enough.
+    const [candidates = []] = fieldsOf(node)
+      .map((field) => holders.get(field) ?? [])
+      .toSorted((one, other) => one.length - other.length);
+    return candidates.some(({ seen, wanted }) => hasAll(wanted) && !hasAll(seen));
+  };
 }
 
 /** Tests whether `node` may have been spread into the document, which then has all its fields or has taken one. */
@@ -144,7 +171,7 @@ function isOpaque({ children, stored }: JsonNode): boolean {
 
 /** Matches equal elements in their order, unless they differ in the store and their number has changed. */
 function matchEqual(
-  { seen, wanted }: Pick<Versions, "seen" | "wanted">,
+  { seen, wanted }: Revision,
   survivors: ReadonlySet<JsonNode | undefined>,
 ): Map<string, JsonNode> {
   const elements = [...seen.children.values()];
