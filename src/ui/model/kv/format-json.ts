@@ -5,6 +5,9 @@
 
 const token = /"(?:[^"\\]|\\.)*"|[{}[\]:,]|[^\s{}[\]:,"]+/gsu;
 
+/** Deeper values stay on one line, since indentation grows with the square of the depth. */
+const indentedDepthMax = 32;
+
 /** Returns the formatted text, or `undefined` if it is not valid JSON. */
 export function formatJson(text: string): string | undefined {
   try {
@@ -19,8 +22,9 @@ export function formatJson(text: string): string | undefined {
   for (const [found] of text.matchAll(token)) {
     const isEnd = found === "}" || found === "]";
     const isStart = before === "{" || before === "[";
+    const breaksLine = depth <= indentedDepthMax && (isStart ? !isEnd : isEnd || before === ",");
     if (isEnd) depth -= 1;
-    if (isStart ? !isEnd : isEnd || before === ",") parts.push(`\n${"  ".repeat(depth)}`);
+    if (breaksLine) parts.push(`\n${"  ".repeat(depth)}`);
     parts.push(found === ":" ? ": " : found);
     if (found === "{" || found === "[") depth += 1;
     before = found;

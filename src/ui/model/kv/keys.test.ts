@@ -82,3 +82,9 @@ test("matches are highlighted case-insensitively, and adjacent ones are merged",
   expect(shown("none", "x")).toBe("none");
   expect(shown("İx", "x")).toBe("İx");
 });
+
+test("formatting leaves deeply nested JSON on one line", () => {
+  const nested = (depth: number): string => `${"[".repeat(depth)}1,2${"]".repeat(depth)}`;
+  expect(formatJson(nested(32))).toBe(JSON.stringify(JSON.parse(nested(32)), null, 2));
+  expect(formatJson(nested(1_032))?.split("\n")[32]).toBe("  ".repeat(32) + nested(1_000));
+});
