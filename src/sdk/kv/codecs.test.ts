@@ -167,7 +167,6 @@ test("an update is refused if a clone with dropped fields replaces another objec
 test.each<[string, Change]>([
   ["its neighbor in place", withList(([one, other]) => [Object.assign(one!, other)])],
   ["its neighbor's spread, as a clone", withList(([one, other]) => [{ ...one, ...structuredClone(other) }])],
-  ["the document, as a clone", ({ list }) => ({ ...structuredClone(list[1]), list: list.slice(0, 1) })],
 ])("an update is refused if it merges an element with dropped fields into %s", async (_, change) => {
   const stored = '{"list":[{"id":1,"on":true},{"id":2,"n":2,"extra":"b"}]}';
   expect(await rejection(updated(stored, change, stripping))).toThrow("fields that the parser drops");
@@ -182,6 +181,39 @@ test.each([
   expect(await updated(`{"list":[{"id":1,"n":1,"extra":"a"},${removed}]}`, change, stripping)).toBe(
     '{"list":[{"id":1,"n":2,"extra":"a"}]}',
   );
+});
+
+test("an update may remove a member while another comes to equal it", async () => {
+  const change = withMembers(({ green }) => ({ green: Object.assign(green!, { n: 100 }) }));
+  const stored = '{"blue":{"n":100,"extra":"a"},"green":{"n":0,"extra":"b"}}';
+  expect(await updated(stored, change, stripping)).toBe('{"green":{"n":100,"extra":"b"}}');
+});
+
+test("a second reference to an object gets its digits, but none of its dropped fields", async () => {
+  const change = withMembers((value) => ({ ...value, guest: value["owner"] }));
+  expect(await updated(owner, change, stripping)).toBe('{"owner":{"n":1,"extra":"a"},"guest":{"n":1}}');
+  expect(await updated(`{"owner":${a}}`, change)).toBe(`{"owner":${a},"guest":${a}}`);
+});
+
+test.each(['{"n":1}', '{"n":1,"extra":"a"}'])(
+  "a second reference to %s cannot replace an object with dropped fields",
+  async (source) => {
+    const change = withMembers((value) => ({ ...value, guest: value["owner"] }));
+    const stored = `{"owner":${source},"guest":{"n":2,"extra":"b"}}`;
+    expect(await rejection(updated(stored, change, stripping))).toThrow("fields that the parser drops");
+  },
+);
+
+test("elements that toJSON lists change in place", async () => {
+  const indexing = (value: unknown): unknown => {
+    const byId = new Map((stripping(value) as Document).list.map((row) => [row.id, row]));
+    return { byId, toJSON: () => ({ list: [...byId.values()] }) };
+  };
+  const change: Change = (value) => {
+    (value as unknown as { byId: Map<number, Row> }).byId.get(1)!.n = 9;
+    return value;
+  };
+  expect(await updated(rows, change, indexing)).toBe(rows.replace('"n":1', '"n":9'));
 });
 
 test("an update may remove an object with dropped fields while it replaces one without", async () => {
@@ -252,6 +284,17 @@ test("a list whose elements the parser converts entirely stays as it is, or the 
       ),
     ),
   ).toThrow("that it also converts");
+});
+
+test("elements keep their own fields if the parser sorts them among nulls", async () => {
+  const reversing = listParser((list) => list.toReversed());
+  expect(
+    await updated(
+      '{"list":[null,{"extra":"a"}]}',
+      withList((list) => list.slice(0, 1)),
+      reversing,
+    ),
+  ).toBe('{"list":[{"extra":"a"}]}');
 });
 
 const withDefault = listParser((list) => list.map((row) => ({ ...row, n: row.n ?? 5 })));

@@ -1,10 +1,10 @@
 import type { KvCodec, Parser } from "./types.ts";
-import { isSameValue } from "../../lib/collections/same-value.ts";
 import { linkToStored } from "./json-links.ts";
 import { findNeighbors, findOwners, Origins, successorsOf } from "./json-origins.ts";
+import { mergeFaithfully } from "./json-renames.ts";
 import { checkTrace } from "./json-trace.ts";
 import { compact, newIntern, toTree, withObjectsOf, type Intern, type JsonNode } from "./json-tree.ts";
-import { droppedNames, keepUnseen, type Versions } from "./json-update.ts";
+import type { Versions } from "./json-update.ts";
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
@@ -65,7 +65,7 @@ export interface LossyCodec<T> extends KvCodec<T> {
 
 export function jsonCodec<T>(parser: Parser<T> = (value) => value as T): LossyCodec<T> {
   const parse = (value: unknown): T => (typeof parser === "function" ? parser(value) : parser.parse(value));
-  const reread = (text: string): unknown => parseJson(jsonOf(parse(parseJson(text))));
+  const reread = (text: string): string => jsonOf(parse(parseJson(text)));
 
   const read = (text: string): ParsedDocument<T> => {
     const [parsed, intern] = [parseJson(text), newIntern()];
@@ -77,16 +77,19 @@ export function jsonCodec<T>(parser: Parser<T> = (value) => value as T): LossyCo
     return { value, stored, seen, owners: findOwners(seen), intern };
   };
 
-  const toJson = (versions: Versions): string => mergeFaithfully(versions, reread);
-
   const editTrees = (bytes: Uint8Array, text: string): Edit<T> => {
     const { value, stored, seen, owners, intern } = read(text);
     const encode = (changed: T): Uint8Array => {
       const wanted = toTree(changed, jsonOf(changed), intern);
-      return rewrite(
-        bytes,
-        toJson({ stored, seen, wanted, origins: new Map(), successors: new Map(), untraced: owners }),
-      );
+      const versions: Versions = {
+        stored,
+        seen,
+        wanted,
+        origins: new Map(),
+        successors: new Map(),
+        untraced: owners,
+      };
+      return rewrite(bytes, mergeFaithfully(versions, reread, intern));
     };
     return { value, encode, trace: owners.size === 0 ? undefined : () => traceTrees(bytes, text) };
   };
@@ -112,7 +115,8 @@ export function jsonCodec<T>(parser: Parser<T> = (value) => value as T): LossyCo
         successors,
         intern,
       });
-      return rewrite(bytes, toJson({ stored, seen, wanted, origins, successors, untraced: new Set() }));
+      const versions: Versions = { stored, seen, wanted, origins, successors, untraced: new Set() };
+      return rewrite(bytes, mergeFaithfully(versions, reread, intern));
     };
     const end = (): void => {
       marks.unmark();
@@ -136,37 +140,6 @@ export function jsonCodec<T>(parser: Parser<T> = (value) => value as T): LossyCo
     },
     decode: (bytes) => parse(parseJson(decoder.decode(bytes))),
   };
-}
-
-type Merge = (keeps: (name: string) => boolean) => string;
-
-/** Returns the wanted JSON with the unseen parts, such that the parser reads it as it would without them. */
-function mergeFaithfully(versions: Versions, reread: (text: string) => unknown): string {
-  const merge: Merge = (keeps) => keepUnseen(versions, keeps);
-  const merged = merge(() => true);
-  if (merged === versions.wanted.source) return merged;
-
-  const expected = reread(versions.wanted.source);
-  const isFaithful = (json: string): boolean => isSameValue(reread(json), expected);
-  return isFaithful(merged) ? merged : withoutRenamed(droppedNames(versions.seen), merge, isFaithful);
-}
-
-/** Each name costs a run of the parser. */
-const probedNamesMax = 32;
-
-/** Leaves out the dropped fields that the parser reads under another name, since they would undo the change. */
-function withoutRenamed(
-  names: ReadonlySet<string>,
-  merge: Merge,
-  isFaithful: (json: string) => boolean,
-): string {
-  if (names.size === 0) return merge(() => false);
-  if (names.size <= probedNamesMax) {
-    const unread = new Set(names.values().filter((name) => isFaithful(merge((one) => one === name))));
-    const merged = merge((name) => unread.has(name));
-    if (isFaithful(merged)) return merged;
-  }
-  throw new Error("the parser would read the update differently beside the fields that it drops");
 }
 
 /** Throws if `stored` has invalid UTF-8, which the update would corrupt. */

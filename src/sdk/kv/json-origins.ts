@@ -6,7 +6,7 @@
  * it. A deep comparison sees it, so a change runs with marks only if an owner is uncertain, and the values of that run
  * are never stored. `json-trace.ts` checks its origins.
  */
-import { isRounded, pathsOf, walk, type Intern, type JsonNode } from "./json-tree.ts";
+import { isRounded, newIntern, pathsOf, walk, type Intern, type JsonNode } from "./json-tree.ts";
 
 /** The seen objects that each object of a change's result is, or was spread from. */
 export type OriginMap = ReadonlyMap<JsonNode, readonly JsonNode[]>;
@@ -60,6 +60,20 @@ export function soleOrigins(origins: OriginMap): Map<JsonNode, JsonNode> {
     }
   }
   return sole;
+}
+
+/** Returns the further places of the objects that are also still under their seen path. */
+export function secondReferences(seen: JsonNode, wanted: JsonNode): Set<JsonNode> {
+  const intern = newIntern();
+  const [before = [], after = []] = [seen, wanted].map((root) =>
+    pathsOf(root, intern, { entersLists: true }).filter(([, { object }]) => object !== undefined),
+  );
+  const paths = new Map(before.map(([path, { object }]) => [object, path]));
+  const { home = [], away = [] } = Object.groupBy(after, ([path, { object }]) =>
+    paths.get(object) === path ? "home" : "away",
+  );
+  const staying = new Set(home.map(([, { object }]) => object));
+  return new Set(away.flatMap(([, node]) => (staying.has(node.object) ? node : [])));
 }
 
 export class Origins {

@@ -44,6 +44,14 @@ test.each<[string, (list: Row[]) => object[]]>([
   );
 });
 
+test.each([2, 3])("a change with a spread is refused if only its run %d returns nothing", async (idleRun) => {
+  let runs = 0;
+  const change = withMembers((value) =>
+    (runs += 1) === idleRun ? undefined : { owner: { ...value["owner"], n: 2 } },
+  );
+  expect(await rejection(updated(owner, change, stripping))).toThrow("fields that the parser drops");
+});
+
 test("a change with a spread may add values and names that vary, and its last run is stored", async () => {
   let count = 10;
   const stamping = withList((list) => list.map((row) => ({ ...row, id: (count += 1), [`k${count}`]: true })));

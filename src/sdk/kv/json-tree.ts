@@ -51,24 +51,32 @@ function toNode(value: unknown, json: unknown, intern: Intern): JsonNode {
 
   const kind = Array.isArray(json) ? "list" : "object";
   const object = typeof value === "object" && value !== null ? value : undefined;
+  const form = object && jsonFormOf(object);
   const entries = Object.entries(json).map(
-    ([name, one]) => [name, toNode(object && Reflect.get(object, name), one, intern)] as const,
+    ([name, one]) => [name, toNode(form && Reflect.get(form, name), one, intern)] as const,
   );
-  const join = (form: "source" | "text"): string =>
+  const join = (part: "source" | "text"): string =>
     joinJson(
       kind,
-      entries.map(([name, one]) => [name, one[form]]),
+      entries.map(([name, one]) => [name, one[part]]),
     );
   return { kind, source: join("source"), text: intern(join("text")), object, children: new Map(entries) };
+}
+
+/** Returns the object whose fields `JSON.stringify` writes. */
+function jsonFormOf(object: object): object {
+  const toJson: unknown = Reflect.get(object, "toJSON");
+  return typeof toJson === "function" ? (Object(Reflect.apply(toJson, object, [])) as object) : object;
 }
 
 /** Copies a tree, with the objects that `value` has in the same places. */
 export function withObjectsOf(value: unknown, node: JsonNode): JsonNode {
   if (node.kind === "scalar") return node;
   const object = typeof value === "object" && value !== null ? value : undefined;
+  const form = object && jsonFormOf(object);
   const entries = node.children
     .entries()
-    .map(([name, child]) => [name, withObjectsOf(object && Reflect.get(object, name), child)] as const);
+    .map(([name, child]) => [name, withObjectsOf(form && Reflect.get(form, name), child)] as const);
   return { ...node, object, children: new Map(entries) };
 }
 

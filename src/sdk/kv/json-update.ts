@@ -5,7 +5,7 @@
  * Such a part follows its owner: the key, the same JavaScript object, its only spread, or an equal copy. Any other
  * object is new, so it gets no dropped field, and an update that may lose one this way fails.
  */
-import { soleOrigins, type OriginMap } from "./json-origins.ts";
+import { secondReferences, soleOrigins, type OriginMap } from "./json-origins.ts";
 import { isRounded, joinJson, walk, type JsonNode } from "./json-tree.ts";
 
 export interface Versions {
@@ -22,7 +22,7 @@ export interface Versions {
 }
 
 /** A value before and after its change. */
-type Revision = Pick<Versions, "seen" | "wanted">;
+export type Revision = Pick<Versions, "seen" | "wanted">;
 
 function refuse(part: string): never {
   throw new Error(
@@ -30,24 +30,39 @@ function refuse(part: string): never {
   );
 }
 
+function hasDropped({ dropped = [] }: JsonNode): boolean {
+  return dropped === "unknown" || dropped.length > 0;
+}
+
+/** What a merge has made of the seen values. */
+interface Outcome {
+  readonly kept: Set<JsonNode | undefined>;
+  readonly added: JsonNode[];
+  /** The predecessors of the values that only their place identifies. */
+  readonly predecessors: Map<JsonNode, JsonNode | undefined>;
+  /** The changed objects, by the seen ones. */
+  readonly revisions: Map<JsonNode, Revision>;
+}
+
 /** Returns the JSON of `wanted` with those parts. Throws if their owner is uncertain. `keeps` selects fields. */
-export function keepUnseen(roots: Versions, keeps: (name: string) => boolean): string {
-  const before = walk(roots.seen);
-  const byObject = Map.groupBy(before, ({ object }) => object);
+export function keepUnseen(roots: Versions, keeps: (name: string, owner: Revision) => boolean): string {
+  const byObject = Map.groupBy(walk(roots.seen), ({ object }) => object);
+  const references = secondReferences(roots.seen, roots.wanted);
   const spreadFrom = soleOrigins(roots.origins);
   const sameObject = (node: JsonNode): JsonNode | undefined => {
     const found = node.object && byObject.get(node.object);
     return found?.length === 1 ? found[0] : spreadFrom.get(node);
   };
-  const originOf = (node: JsonNode): JsonNode | undefined => sameObject(node) ?? roots.successors.get(node);
+  const originOf = (node: JsonNode, place: JsonNode | undefined): JsonNode | undefined => {
+    const origin = sameObject(node) ?? roots.successors.get(node);
+    // A second reference neither copies dropped fields nor overwrites them.
+    const isCopy =
+      references.has(node) && [origin, place].some((one) => one !== undefined && hasDropped(one));
+    return isCopy ? undefined : origin;
+  };
   const survivors = new Set(walk(roots.wanted).map(sameObject));
-  const hasDropped = ({ dropped = [] }: JsonNode): boolean =>
-    dropped === "unknown" || dropped.some(([name]) => keeps(name));
-  const kept = new Set<JsonNode | undefined>();
-  const added: JsonNode[] = [];
-  /** The predecessors of the values that only their place identifies. */
-  const predecessors = new Map<JsonNode, JsonNode | undefined>();
-  const revisions: Revision[] = [];
+  const outcome: Outcome = { kept: new Set(), added: [], predecessors: new Map(), revisions: new Map() };
+  const { kept, added, predecessors, revisions } = outcome;
 
   /** Tests whether another copy, or the original in a new place, may have an equal claim to the parts of `place`. */
   const isContested = (wanted: JsonNode, place: JsonNode): boolean =>
@@ -56,7 +71,7 @@ export function keepUnseen(roots: Versions, keeps: (name: string) => boolean): s
   /** `place` is the seen value of the same name, or an equal element. `isOwned` says that its parent is certain. */
   const render = (wanted: JsonNode, place: JsonNode | undefined, isOwned: boolean): string => {
     const isRoot = wanted === roots.wanted;
-    const own = originOf(wanted);
+    const own = originOf(wanted, place);
     if (own === undefined && place?.kind === wanted.kind && isContested(wanted, place)) {
       refuse("fields that the parser drops");
     }
@@ -69,7 +84,7 @@ export function keepUnseen(roots: Versions, keeps: (name: string) => boolean): s
     if (seen === undefined) added.push(wanted);
     else if (isCertain) kept.add(seen);
     if (own === undefined) predecessors.set(wanted, seen);
-    if (seen?.kind === "object" && !isEqual) revisions.push({ seen, wanted });
+    if (seen?.kind === "object" && !isEqual) revisions.set(seen, { seen, wanted });
     return renderChildren(wanted, seen, isCertain);
   };
 
@@ -90,7 +105,9 @@ export function keepUnseen(roots: Versions, keeps: (name: string) => boolean): s
 
     const places = seen?.kind === "list" ? matchEqual({ seen, wanted }, survivors) : seen?.children;
     const entries = new Map(
-      dropped?.filter(([name]) => keeps(name)).map(([name, node]) => [name, node.source]),
+      dropped
+        ?.filter(([name]) => seen !== undefined && keeps(name, { seen, wanted }))
+        .map(([name, node]) => [name, node.source]),
     );
     for (const [name, child] of wanted.children) {
       entries.set(name, render(child, places?.get(name), isCertain));
@@ -100,25 +117,42 @@ export function keepUnseen(roots: Versions, keeps: (name: string) => boolean): s
 
   if (spreadFrom.has(roots.wanted) && hasDropped(roots.seen)) refuse("fields that the parser drops");
   const json = render(roots.wanted, roots.seen, true);
+  checkNothingLost(roots, outcome);
+  return json;
+}
 
-  // A value that is gone may live on in a new one.
+/** Throws if a value that is gone may live on in another. */
+function checkNothingLost(roots: Versions, { kept, added, predecessors, revisions }: Outcome): void {
+  const before = walk(roots.seen);
   const hasNewObject = added.some(({ kind }) => kind === "object");
   const placed = [...predecessors].filter(([node, seen]) => seen?.kind === "object" && node !== roots.wanted);
   const changed = new Set(placed.flatMap(([{ text }, seen]) => (text === seen?.text ? [] : text)));
-  const isMerged = newMergeTest(revisions);
   const mayLiveOn = (node: JsonNode): boolean =>
-    (hasDropped(node) && (hasNewObject || changed.has(node.text) || isMerged(node))) ||
+    (hasDropped(node) && (hasNewObject || changed.has(node.text))) ||
     (roots.untraced.has(node) && (placed.length > 0 || mayBeInRoot(node, roots)));
-  if (before.some((node) => !kept.has(node) && mayLiveOn(node))) refuse("fields that the parser drops");
+  const hasMergedElement = ({ kind, children }: JsonNode): boolean => {
+    const elements = kind === "list" ? [...children.values()] : [];
+    const removed = elements.filter((node) => !kept.has(node) && hasDropped(node));
+    return (
+      removed.length > 0 &&
+      isMerged(
+        removed,
+        elements.flatMap((node) => revisions.get(node) ?? []),
+      )
+    );
+  };
+  if (before.some((node) => (!kept.has(node) && mayLiveOn(node)) || hasMergedElement(node))) {
+    refuse("fields that the parser drops");
+  }
+
   const written = new Set(added.map(({ text }) => text));
   if (walk(roots.stored).some((node) => written.has(node.text) && isRounded(node))) {
     refuse("the digits of large numbers");
   }
-  return json;
 }
 
-/** Returns a test of whether a change has given another object all the fields of `node`, as `Object.assign` does. */
-function newMergeTest(revisions: readonly Revision[]): (node: JsonNode) => boolean {
+/** Tests whether a changed element of a list has gained all the fields of a removed one, as by `Object.assign`. */
+function isMerged(removed: readonly JsonNode[], revisions: readonly Revision[]): boolean {
   const fieldsOf = ({ children }: JsonNode): string[] =>
     Array.from(children, ([name, { text }]) => JSON.stringify([name, text]));
   const holders = new Map<string, Revision[]>();
@@ -127,7 +161,8 @@ function newMergeTest(revisions: readonly Revision[]): (node: JsonNode) => boole
       holders.getOrInsertComputed(field, () => []).push(revision);
   }
 
-  return (node) => {
+  const distinct = new Map(removed.map((node) => [node.text, node]));
+  return distinct.values().some((node) => {
     const hasAll = ({ children }: JsonNode): boolean =>
       node.children.entries().every(([name, { text }]) => children.get(name)?.text === text);
     // The holders of its rarest field are enough.
@@ -135,7 +170,7 @@ function newMergeTest(revisions: readonly Revision[]): (node: JsonNode) => boole
       .map((field) => holders.get(field) ?? [])
       .toSorted((one, other) => one.length - other.length);
     return candidates.some(({ seen, wanted }) => hasAll(wanted) && !hasAll(seen));
-  };
+  });
 }
 
 /** Tests whether `node` may have been spread into the document, which then has all its fields or has taken one. */
@@ -145,12 +180,6 @@ function mayBeInRoot({ children }: JsonNode, { seen, wanted }: Versions): boolea
     (shared.length > 0 && shared.length === children.size) ||
     shared.some(([name, { text }]) => seen.children.get(name)?.text !== text)
   );
-}
-
-/** Returns the names of the fields that the parser has dropped. */
-export function droppedNames(seen: JsonNode): Set<string> {
-  const fields = walk(seen).flatMap(({ dropped = [] }) => (dropped === "unknown" ? [] : dropped));
-  return new Set(fields.map(([name]) => name));
 }
 
 function inStoredOrder(
