@@ -366,6 +366,40 @@ test("a copy of a large number is refused, and one of a double is not", async ()
   expect(await updated('{"id":0.10000000000000001}', copying)).toBe('{"id":0.10000000000000001,"n":0.1}');
 });
 
+test.each<[string, (id: unknown) => unknown]>([
+  [first, String],
+  [`"${first}"`, Number],
+])("the ID %s keeps its digits if the parser converts it", async (id, convert) => {
+  const converted = (row: unknown): Row => ({ ...(row as Row), id: convert((row as Row).id) as number });
+  expect(await updated(`{"id":${id},"n":1}`, setN, converted)).toBe(`{"id":${id},"n":2}`);
+  expect(await updated(`{"id":${id}}`, () => ({ id: 5 }), converted)).toBe('{"id":5}');
+  const copying: Change = (value) => ({ ...value, n: value.id });
+  expect(await rejection(updated(`{"id":${id}}`, copying, converted))).toThrow("the digits of large numbers");
+
+  const [stored, parser] = [`{"list":[{"id":${id}}]`, listParser((list) => list.map(converted))];
+  expect(await updated(`${stored}}`, setN, parser)).toBe(`${stored},"n":2}`);
+  const change = withList((list) => [...list, { id: 1 }]);
+  expect(await rejection(updated(`${stored}}`, change, parser))).toThrow("that it also converts");
+});
+
+test("a long number that the parser replaces is stored as replaced", async () => {
+  const replacing = (value: unknown): unknown => ({ ...(value as Row), id: 2 });
+  expect(await updated(`{"id":${first}}`, setN, replacing)).toBe('{"id":2,"n":2}');
+});
+
+test("elements with long strings of digits change freely if the parser converts only other values", async () => {
+  const parser = listParser((list) => list.map((row) => ({ ...row, n: Number(row.n) })));
+  const change = withList((list) => [...list, { id: 1 }]);
+  expect(await updated(`{"list":[{"id":"${first}","n":"1"}]}`, change, parser)).toBe(
+    `{"list":[{"id":"${first}","n":1},{"id":1}]}`,
+  );
+});
+
+test("an update writes the digits of JSON.rawJSON, also those that round to a stored number", async () => {
+  const change: Change = () => ({ id: JSON.rawJSON(second), n: JSON.rawJSON(first) });
+  expect(await updated(`{"id":${first}}`, change)).toBe(`{"id":${second},"n":${first}}`);
+});
+
 test("elements with defaults change in place", async () => {
   const change = withList((list) => [...list.map((row) => Object.assign(row, { n: 7 })), { id: 3 }]);
   expect(

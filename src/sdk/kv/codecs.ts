@@ -67,18 +67,8 @@ export function jsonCodec<T>(parser: Parser<T> = (value) => value as T): LossyCo
   const parse = (value: unknown): T => (typeof parser === "function" ? parser(value) : parser.parse(value));
   const reread = (text: string): string => jsonOf(parse(parseJson(text)));
 
-  const read = (text: string): ParsedDocument<T> => {
-    const [parsed, intern] = [parseJson(text), newIntern()];
-    // Each tree is built before the next step can change its objects.
-    const stored = toTree(parsed, text, intern);
-    const value = parse(parsed);
-    const seen = toTree(value, jsonOf(value), intern);
-    linkToStored(seen, stored, intern);
-    return { value, stored, seen, owners: findOwners(seen), intern };
-  };
-
   const editTrees = (bytes: Uint8Array, text: string): Edit<T> => {
-    const { value, stored, seen, owners, intern } = read(text);
+    const { value, stored, seen, owners, intern } = readDocument(text, parse);
     const encode = (changed: T): Uint8Array => {
       const wanted = toTree(changed, jsonOf(changed), intern);
       const versions: Versions = {
@@ -95,7 +85,7 @@ export function jsonCodec<T>(parser: Parser<T> = (value) => value as T): LossyCo
   };
 
   const traceTrees = (bytes: Uint8Array, text: string): TracedEdit<T> => {
-    const { value: marked, stored, seen, owners, intern } = read(text);
+    const { value: marked, stored, seen, owners, intern } = readDocument(text, parse);
     const unmarked = parse(parseJson(text));
     const unmarkedSeen = toTree(unmarked, jsonOf(unmarked), intern);
     const [marks, neighborMarks] = [new Origins(owners), new Origins(findNeighbors(seen, owners))];
@@ -140,6 +130,16 @@ export function jsonCodec<T>(parser: Parser<T> = (value) => value as T): LossyCo
     },
     decode: (bytes) => parse(parseJson(decoder.decode(bytes))),
   };
+}
+
+function readDocument<T>(text: string, parse: (value: unknown) => T): ParsedDocument<T> {
+  const [parsed, intern] = [parseJson(text), newIntern()];
+  // Each tree is built before the next step can change its objects.
+  const stored = toTree(parsed, text, intern);
+  const value = parse(parsed);
+  const seen = toTree(value, jsonOf(value), intern);
+  linkToStored(seen, stored, intern);
+  return { value, stored, seen, owners: findOwners(seen), intern };
 }
 
 /** Throws if `stored` has invalid UTF-8, which the update would corrupt. */

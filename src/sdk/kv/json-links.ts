@@ -5,7 +5,7 @@
  * which it has merely dropped fields or added defaults. Otherwise an element is linked if it is the same JavaScript
  * object, or if it agrees with exactly one stored element in every field that both have.
  */
-import { countBy, isRounded, pathsOf, walk, type Intern, type JsonNode } from "./json-tree.ts";
+import { countBy, isRounded, longNumberOf, pathsOf, walk, type Intern, type JsonNode } from "./json-tree.ts";
 
 /** A list's element, and its scalars by path, without those in nested lists. */
 interface Element {
@@ -138,10 +138,15 @@ function mayHide(stored: readonly JsonNode[], seen: readonly JsonNode[], intern:
     nodes.flatMap((node) => pathsOf(node, intern, { entersLists: true })),
   );
   const shown = countBy(after.map(([path]) => path));
+  const shownTexts = new Set(after.map(([, { text }]) => text));
+  const isConverted = (node: JsonNode): boolean => {
+    const number = longNumberOf(node);
+    return number !== undefined && node.text !== String(number) && shownTexts.has(String(number));
+  };
   // A filtered list has fewer of each path.
   const leastCount = (count: number): number => (stored.length > seen.length ? 1 : count);
   return (
-    before.some(([, node]) => isRounded(node)) ||
+    before.some(([, node]) => isRounded(node) || isConverted(node)) ||
     countBy(before.map(([path]) => path))
       .entries()
       .some(([path, count]) => (shown.get(path) ?? 0) < leastCount(count))

@@ -1,6 +1,6 @@
 /** Keeps a dropped field from undoing a change, as it would if the parser reads it under another name. */
-import { toTree, walk, type Intern, type JsonNode } from "./json-tree.ts";
-import { keepUnseen, type Revision, type Versions } from "./json-update.ts";
+import { toTree, walk, type Intern, type JsonNode, type Revision } from "./json-tree.ts";
+import { keepUnseen, type Versions } from "./json-update.ts";
 
 /** Each name costs a run of the parser. */
 const probedNamesMax = 32;

@@ -16,6 +16,16 @@ export interface JsonNode {
   dropped?: readonly (readonly [string, JsonNode])[] | "unknown";
 }
 
+/** A value before and after its change. */
+export interface Revision {
+  readonly seen: JsonNode;
+  readonly wanted: JsonNode;
+}
+
+export function hasDropped({ dropped = [] }: JsonNode): boolean {
+  return dropped === "unknown" || dropped.length > 0;
+}
+
 /** Replaces each distinct text by a short name, so that a nested value is not copied at each level. */
 export type Intern = (text: string) => string;
 
@@ -128,4 +138,18 @@ export function isRounded({ kind, source, text }: JsonNode): boolean {
   );
   const isDouble = source.includes(".") && text !== "null" && (stored?.length ?? 0) <= doubleDigitsMax;
   return stored !== read && !isDouble;
+}
+
+/** Returns the number that a scalar rounds to, if it is a long number or a string with a long integer. */
+export function longNumberOf(node: JsonNode): number | undefined {
+  const number = Number(/^"?(-?\d{16,})"?$/u.exec(node.kind === "scalar" ? node.source : "")?.[1]);
+  if (Math.abs(number) > Number.MAX_SAFE_INTEGER) return number;
+  return isRounded(node) ? Number(node.text) : undefined;
+}
+
+/** Tests whether the parser has converted a long number to a string, or the reverse. */
+export function isConvertedNumber({ stored, text }: JsonNode): boolean {
+  if (stored === undefined || stored.text === text) return false;
+  const number = longNumberOf(stored);
+  return number !== undefined && Number(JSON.parse(text)) === number;
 }

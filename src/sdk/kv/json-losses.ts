@@ -1,0 +1,71 @@
+/** Finds the dropped fields and digits that a merge has left out although their value may live on in another. */
+import { hasDropped, isConvertedNumber, isRounded, walk, type JsonNode, type Revision } from "./json-tree.ts";
+
+/** What a merge has made of the seen values. */
+export interface Outcome {
+  readonly kept: Set<JsonNode | undefined>;
+  readonly added: JsonNode[];
+  /** The predecessors of the values that only their place identifies. */
+  readonly predecessors: Map<JsonNode, JsonNode | undefined>;
+  /** The wanted values, by the seen ones. */
+  readonly results: Map<JsonNode, JsonNode>;
+}
+
+/** `untraced` are the seen objects whose spreads are unknown. */
+export function mayLoseFields(roots: Revision, untraced: ReadonlySet<JsonNode>, outcome: Outcome): boolean {
+  const { kept, added, predecessors } = outcome;
+  const hasNewObject = added.some(({ kind }) => kind === "object");
+  const placed = [...predecessors].filter(([node, seen]) => seen?.kind === "object" && node !== roots.wanted);
+  const changed = new Set(placed.flatMap(([{ text }, seen]) => (text === seen?.text ? [] : text)));
+  const mayLiveOn = (node: JsonNode): boolean =>
+    (hasDropped(node) && (hasNewObject || changed.has(node.text))) ||
+    (untraced.has(node) && (placed.length > 0 || mayBeInRoot(node, roots)));
+
+  return walk(roots.seen).some(
+    (node) =>
+      (!kept.has(node) && mayLiveOn(node)) || (node.kind === "list" && hasMergedElement(node, outcome)),
+  );
+}
+
+/** Tests whether the merge writes a new value that reads like a rounded one. */
+export function mayLoseDigits(stored: JsonNode, seen: JsonNode, { added }: Outcome): boolean {
+  const written = new Set(added.map(({ text }) => text));
+  const inexact = [...walk(stored).filter(isRounded), ...walk(seen).filter(isConvertedNumber)];
+  return inexact.some(({ text }) => written.has(text));
+}
+
+/** Tests whether an element of a list has gained all the fields of a removed one, as by `Object.assign`. */
+function hasMergedElement(list: JsonNode, { kept, results }: Outcome): boolean {
+  const elements = [...list.children.values()];
+  const removed = elements.filter((node) => !kept.has(node) && hasDropped(node));
+  if (removed.length === 0) return false;
+
+  const fieldsOf = ({ children }: JsonNode): string[] =>
+    Array.from(children, ([name, { text }]) => JSON.stringify([name, text]));
+  const holders = new Map<string, Revision[]>();
+  for (const seen of elements) {
+    const wanted = results.get(seen);
+    if (wanted === undefined || wanted.text === seen.text) continue;
+    for (const field of fieldsOf(wanted)) holders.getOrInsertComputed(field, () => []).push({ seen, wanted });
+  }
+
+  const distinct = new Map(removed.map((node) => [node.text, node]));
+  return distinct.values().some((node) => {
+    const hasAll = ({ children }: JsonNode): boolean =>
+      node.children.entries().every(([name, { text }]) => children.get(name)?.text === text);
+    // The holders of its rarest field are enough.
+    const [candidates = []] = fieldsOf(node)
+      .map((field) => holders.get(field) ?? [])
+      .toSorted((one, other) => one.length - other.length);
+    return candidates.some(({ seen, wanted }) => hasAll(wanted) && !hasAll(seen));
+  });
+}
+
+/** Tests whether `node` may have been spread into the document, which then has all its fields or has taken one. */
+function mayBeInRoot({ children }: JsonNode, { seen, wanted }: Revision): boolean {
+  const shared = [...children].filter(([name, { text }]) => wanted.children.get(name)?.text === text);
+  return (
+    (shared.length > 0 && shared.length === children.size) ||
+    shared.some(([name, { text }]) => seen.children.get(name)?.text !== text)
+  );
+}
