@@ -204,6 +204,25 @@ test.each(['{"n":1}', '{"n":1,"extra":"a"}'])(
   },
 );
 
+test("a second reference to an object gets none of its children's dropped fields", async () => {
+  const change = withMembers((value) => ({ ...value, copy: value["team"] }));
+  expect(await updated(`{"team":${owner}}`, change, stripping)).toBe(
+    `{"team":${owner},"copy":{"owner":{"n":1}}}`,
+  );
+});
+
+test("elements that toJSON copies change in place", async () => {
+  const copying = (value: unknown): unknown => {
+    const { list } = stripping(value) as Document;
+    return { list, toJSON: () => ({ list: list.map((row) => ({ ...row })) }) };
+  };
+  const change: Change = (value) => {
+    value.list[0]!.n = 9;
+    return value;
+  };
+  expect(await updated(rows, change, copying)).toBe(rows.replace('"n":1', '"n":9'));
+});
+
 test("elements that toJSON lists change in place", async () => {
   const indexing = (value: unknown): unknown => {
     const byId = new Map((stripping(value) as Document).list.map((row) => [row.id, row]));
@@ -376,6 +395,15 @@ test.each<[string, (id: unknown) => unknown]>([
   const copying: Change = (value) => ({ ...value, n: value.id });
   expect(await rejection(updated(`{"id":${id}}`, copying, converted))).toThrow("the digits of large numbers");
 
+  const bare = listParser((list) => list.map(convert) as Row[]);
+  expect(
+    await updated(
+      `{"list":[${id},7]}`,
+      withList((list) => list.slice(0, 1)),
+      bare,
+    ),
+  ).toBe(`{"list":[${id}]}`);
+
   const [stored, parser] = [`{"list":[{"id":${id}}]`, listParser((list) => list.map(converted))];
   expect(await updated(`${stored}}`, setN, parser)).toBe(`${stored},"n":2}`);
   const change = withList((list) => [...list, { id: 1 }]);
@@ -392,6 +420,14 @@ test("elements with long strings of digits change freely if the parser converts 
   const change = withList((list) => [...list, { id: 1 }]);
   expect(await updated(`{"list":[{"id":"${first}","n":"1"}]}`, change, parser)).toBe(
     `{"list":[{"id":"${first}","n":1},{"id":1}]}`,
+  );
+});
+
+test("elements change freely if the parser converts a long string of digits exactly", async () => {
+  const parser = listParser((list) => list.map((row) => ({ n: Number(row.n) })));
+  const change = withList((list) => [...list, { n: 1 }]);
+  expect(await updated('{"list":[{"n":"1000000000000000000"}]}', change, parser)).toBe(
+    '{"list":[{"n":1000000000000000000},{"n":1}]}',
   );
 });
 

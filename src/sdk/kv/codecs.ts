@@ -79,7 +79,7 @@ export function jsonCodec<T>(parser: Parser<T> = (value) => value as T): LossyCo
         successors: new Map(),
         untraced: owners,
       };
-      return rewrite(bytes, mergeFaithfully(versions, reread, intern));
+      return rewrite(bytes, mergeFaithfully(versions, { reread, intern }));
     };
     return { value, encode, trace: owners.size === 0 ? undefined : () => traceTrees(bytes, text) };
   };
@@ -106,7 +106,7 @@ export function jsonCodec<T>(parser: Parser<T> = (value) => value as T): LossyCo
         intern,
       });
       const versions: Versions = { stored, seen, wanted, origins, successors, untraced: new Set() };
-      return rewrite(bytes, mergeFaithfully(versions, reread, intern));
+      return rewrite(bytes, mergeFaithfully(versions, { reread, intern }));
     };
     const end = (): void => {
       marks.unmark();

@@ -100,7 +100,9 @@ function matchElements(before: readonly Element[], after: readonly Element[]): M
   const counts = countBy([...before, ...after].flatMap(({ fields }) => [...fields.keys()]));
   const keyOf = ({ node, fields }: Element): string => {
     const common = [...fields].filter(([path]) => counts.get(path) === before.length + after.length);
-    return node.kind === "scalar" ? node.text : `${node.kind} ${common.map(String).toSorted().join()}`;
+    // The parser may convert a long number to a string, or the reverse.
+    if (node.kind === "scalar") return String(longNumberOf(node) ?? node.text);
+    return `${node.kind} ${common.map(String).toSorted().join()}`;
   };
 
   const candidates = Map.groupBy(before, keyOf);
@@ -111,7 +113,8 @@ function matchElements(before: readonly Element[], after: readonly Element[]): M
     const isCertain =
       (found.length === group.length && isUniform(group, "text")) ||
       (found.length >= group.length && isUniform(found, "source"));
-    if (!isCertain || !group.every((one, at) => agrees(one, found[at]))) continue;
+    if (!isCertain || !group.every((one, at) => one.node.kind === "scalar" || agrees(one, found[at])))
+      continue;
     for (const [at, { name }] of group.entries()) {
       if (found[at] !== undefined) places.set(name, found[at].node);
     }
@@ -141,7 +144,7 @@ function mayHide(stored: readonly JsonNode[], seen: readonly JsonNode[], intern:
   const shownTexts = new Set(after.map(([, { text }]) => text));
   const isConverted = (node: JsonNode): boolean => {
     const number = longNumberOf(node);
-    return number !== undefined && node.text !== String(number) && shownTexts.has(String(number));
+    return number !== undefined && !node.source.includes(String(number)) && shownTexts.has(String(number));
   };
   // A filtered list has fewer of each path.
   const leastCount = (count: number): number => (stored.length > seen.length ? 1 : count);

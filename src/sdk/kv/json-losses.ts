@@ -1,5 +1,5 @@
 /** Finds the dropped fields and digits that a merge has left out although their value may live on in another. */
-import { hasDropped, isConvertedNumber, isRounded, walk, type JsonNode, type Revision } from "./json-tree.ts";
+import { hasDropped, isRounded, longNumberOf, walk, type JsonNode, type Revision } from "./json-tree.ts";
 
 /** What a merge has made of the seen values. */
 export interface Outcome {
@@ -28,10 +28,14 @@ export function mayLoseFields(roots: Revision, untraced: ReadonlySet<JsonNode>, 
 }
 
 /** Tests whether the merge writes a new value that reads like a rounded one. */
-export function mayLoseDigits(stored: JsonNode, seen: JsonNode, { added }: Outcome): boolean {
+export function mayLoseDigits(stored: JsonNode, { added }: Outcome): boolean {
   const written = new Set(added.map(({ text }) => text));
-  const inexact = [...walk(stored).filter(isRounded), ...walk(seen).filter(isConvertedNumber)];
-  return inexact.some(({ text }) => written.has(text));
+  return walk(stored).some((node) => {
+    if (isRounded(node) && written.has(node.text)) return true;
+    const number = longNumberOf(node);
+    const forms = [String(number), `"${number}"`];
+    return number !== undefined && !forms.includes(node.source) && forms.some((one) => written.has(one));
+  });
 }
 
 /** Tests whether an element of a list has gained all the fields of a removed one, as by `Object.assign`. */

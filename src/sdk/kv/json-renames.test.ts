@@ -116,3 +116,36 @@ test("a renamed field does not undo a change in a list that the parser sorts", a
     "read the update differently",
   );
 });
+
+test("a dropped field does not reappear when its object changes to a variant that reads it", async () => {
+  const union = (value: unknown): unknown => ((value as Row).n === 1 ? stripping(value) : value);
+  expect(await updated('{"n":1,"extra":"a"}', () => ({ n: 2 }), union)).toBe('{"n":2}');
+});
+
+test("a field that the parser adds to another is not added twice", async () => {
+  const folding = (value: unknown): unknown => {
+    const { id, n = 0, old = 0 } = value as Row & { old?: number };
+    return { id, n: n + old };
+  };
+  expect(await updated('{"id":1,"n":1,"old":2,"extra":"a"}', (value) => ({ ...value, id: 2 }), folding)).toBe(
+    '{"id":2,"n":3,"extra":"a"}',
+  );
+});
+
+test("an update that leaves out a derived value does not delete its source", async () => {
+  const deriving = (value: unknown): unknown => ({ hasExtra: "extra" in (value as Row) });
+  expect(await rejection(updated('{"extra":"a"}', () => ({}), deriving))).toThrow(
+    "read the update differently",
+  );
+});
+
+test("a new element does not delete the dropped defaults that the parser would give it", async () => {
+  const inheriting = (value: unknown): unknown => {
+    const { list, defaults } = value as Document & { defaults?: Row };
+    return { list: list.map((row) => ({ ...defaults, ...row })) };
+  };
+  const change = withList((list) => [...list, { id: 2 }]);
+  expect(await rejection(updated('{"defaults":{"n":1},"list":[{"id":1}]}', change, inheriting))).toThrow(
+    "read the update differently",
+  );
+});

@@ -1,9 +1,15 @@
-/** Keeps a dropped field from undoing a change, as it would if the parser reads it under another name. */
-import { toTree, walk, type Intern, type JsonNode, type Revision } from "./json-tree.ts";
+/** Keeps a dropped field from altering how an update is read, as it would if the parser renames it. */
+import { pathsOf, toTree, walk, type Intern, type JsonNode, type Revision } from "./json-tree.ts";
 import { keepUnseen, type Versions } from "./json-update.ts";
 
-/** Each name costs a run of the parser. */
+/** Each name costs two runs of the parser. */
 const probedNamesMax = 32;
+
+interface Reader {
+  /** Returns the JSON of the parser's result. */
+  readonly reread: (json: string) => string;
+  readonly intern: Intern;
+}
 
 /** One place in the caller's result, with and without the dropped fields, and as the parser reads each. */
 interface Readings {
@@ -13,63 +19,113 @@ interface Readings {
   readonly actual: JsonNode | undefined;
 }
 
-/** The names that are read differently, by the nearest wanted object with dropped fields, if there is one. */
-type Misread = ReadonlyMap<JsonNode | undefined, readonly string[]>;
+/** A value that is read differently. `path` leads to it from the nearest object with dropped fields. */
+interface Difference extends Readings {
+  readonly path: readonly string[];
+}
 
-/** Returns the wanted JSON with the unseen parts, except for a field that would undo the change of its object. */
-export function mergeFaithfully(
-  versions: Versions,
-  reread: (json: string) => string,
-  intern: Intern,
-): string {
-  const { wanted } = versions;
-  const whole = keepUnseen(versions, () => true);
-  const names = droppedNames(versions.seen);
-  if (whole === wanted.source || names.size === 0) return whole;
+/** By that wanted object, if there is one. */
+type Differences = ReadonlyMap<JsonNode | undefined, readonly Difference[]>;
 
-  const expected = toTree(undefined, reread(wanted.source), intern);
-  const misreadIn = (json: string): Misread => {
-    const [merged, actual] = [json, reread(json)].map((one) => toTree(undefined, one, intern));
-    return findMisread({ wanted, merged, expected, actual });
-  };
-  if (misreadIn(whole).size === 0) return whole;
+/**
+ * Returns the wanted JSON with the unseen parts. An object loses a field that would undo its change, or that the parser
+ * would apply a second time. Throws if the result is still read differently.
+ */
+export function mergeFaithfully(versions: Versions, reader: Reader): string {
+  const { seen, wanted } = versions;
+  const whole = merge(versions, () => true);
+  const names = droppedNames(seen);
+  if (whole.json === wanted.source || names.size === 0) return whole.json;
+
+  const compare = newComparison(versions, reader);
+  if (compare(whole).size === 0) return whole.json;
 
   if (names.size <= probedNamesMax) {
-    const probe = (name: string): Misread => misreadIn(keepUnseen(versions, (one) => one === name));
-    const probes = new Map(names.values().map((name) => [name, probe(name)]));
-    const json = keepUnseen(
-      versions,
-      (name, owner) => !changesAny(owner, probes.get(name)?.get(owner.wanted)),
-    );
-    if (misreadIn(json).size === 0) return json;
+    const unchanged = { ...versions, wanted: seen, origins: new Map(), successors: new Map() };
+    const [probes, unchangedProbes] = [probe(versions, names, reader), probe(unchanged, names, reader)];
+    const partial = merge(versions, (name, owner) => {
+      const differences = probes.get(name)?.get(owner.wanted) ?? [];
+      const isAppliedTwice = unchangedProbes.get(name)?.has(owner.seen) === true;
+      return !differences.some((one) => isAppliedTwice || undoesChange(one, name, owner.seen));
+    });
+    if (compare(partial).size === 0) return partial.json;
   }
   throw new Error("the parser would read the update differently beside the fields that it drops");
 }
 
-function changesAny({ seen, wanted }: Revision, names: readonly string[] = []): boolean {
-  return names.some((name) => seen.children.get(name)?.text !== wanted.children.get(name)?.text);
+/** Tests whether the dropped field `name` of `owner` reappears, or overrides a value that the caller has changed. */
+function undoesChange({ path, wanted, expected }: Difference, name: string, owner: JsonNode): boolean {
+  if (path[0] === name) return true;
+  // The parser adds this value in any case, so leaving it out deletes nothing.
+  if (wanted === undefined && expected !== undefined) return false;
+  const seen = path.reduce<JsonNode | undefined>((node, step) => node?.children.get(step), owner);
+  return seen?.text !== wanted?.text;
 }
 
-function findMisread(root: Readings): Misread {
-  const found = new Map<JsonNode | undefined, string[]>();
+interface Merge {
+  readonly json: string;
+  /** The objects with dropped fields. */
+  readonly owners: ReadonlySet<Revision>;
+}
 
-  /** Returns true for a difference that no object at or below this place accounts for. */
-  const search = (place: Readings): boolean => {
+function merge(versions: Versions, keeps: (name: string, owner: Revision) => boolean): Merge {
+  const owners = new Set<Revision>();
+  const json = keepUnseen(versions, (name, owner) => {
+    owners.add(owner);
+    return keeps(name, owner);
+  });
+  return { json, owners };
+}
+
+/** Returns the differences that each name causes alone. */
+function probe(versions: Versions, names: ReadonlySet<string>, reader: Reader): Map<string, Differences> {
+  const compare = newComparison(versions, reader);
+  return new Map(names.values().map((name) => [name, compare(merge(versions, (one) => one === name))]));
+}
+
+/** Returns a function that finds what the parser reads differently in a merge than in the wanted value alone. */
+function newComparison(
+  { seen, wanted }: Revision,
+  { reread, intern }: Reader,
+): (merge: Merge) => Differences {
+  const expectedJson = reread(wanted.source);
+  return ({ json, owners }) => {
+    const actualJson = reread(json);
+    if (actualJson === expectedJson) return new Map();
+
+    const entries = [seen, wanted].flatMap((root) => pathsOf(root, intern, { entersLists: true }));
+    const paths = new Map(entries.map(([path, node]) => [node, path]));
+    const moved = owners.values().filter((one) => paths.get(one.seen) !== paths.get(one.wanted));
+    const [merged, expected, actual] = [json, expectedJson, actualJson].map((one) =>
+      toTree(undefined, one, intern),
+    );
+    return findDifferences({ wanted, merged, expected, actual }, new Set(moved.map((one) => one.wanted)));
+  };
+}
+
+function findDifferences(root: Readings, moved: ReadonlySet<JsonNode | undefined>): Differences {
+  const found = new Map<JsonNode | undefined, Difference[]>();
+
+  const search = (place: Readings, owner: JsonNode | undefined, path: readonly string[]): void => {
     const { wanted, merged, expected, actual } = place;
-    if (actual?.text === expected?.text) return false;
-    if (actual?.kind !== expected?.kind || actual?.kind === "scalar") return true;
+    if (actual?.text === expected?.text) return;
+    if (actual?.kind !== expected?.kind || actual?.kind === "scalar") {
+      found.getOrInsertComputed(owner, () => []).push({ ...place, path });
+      return;
+    }
     // The parser may derive a value from a dropped field, such as `hasPassword`.
-    if (actual?.text === wanted?.text) return false;
+    if (actual?.text === wanted?.text) return;
 
-    // A dropped field may show under its own name, as when its object has moved to a looser part of a schema.
     const kept = namesOf(merged).difference(namesOf(wanted));
-    const names = namesOf(actual).union(namesOf(expected)).difference(kept);
-    const misread = [...names].filter((name) => search(childOf(place, name)));
-    if (misread.length > 0 && kept.size > 0) found.set(wanted, misread);
-    return misread.length > 0 && kept.size === 0;
+    for (const name of namesOf(actual).union(namesOf(expected))) {
+      // An object may move to a looser part of a schema, which shows its fields.
+      if (kept.has(name) && moved.has(wanted)) continue;
+      if (kept.size > 0) search(childOf(place, name), wanted, [name]);
+      else search(childOf(place, name), owner, [...path, name]);
+    }
   };
 
-  if (search(root)) found.set(undefined, []);
+  search(root, undefined, []);
   return found;
 }
 

@@ -61,9 +61,9 @@ function toNode(value: unknown, json: unknown, intern: Intern): JsonNode {
 
   const kind = Array.isArray(json) ? "list" : "object";
   const object = typeof value === "object" && value !== null ? value : undefined;
-  const form = object && jsonFormOf(object);
+  const fieldOf = newFieldReader(object);
   const entries = Object.entries(json).map(
-    ([name, one]) => [name, toNode(form && Reflect.get(form, name), one, intern)] as const,
+    ([name, one]) => [name, toNode(fieldOf(name), one, intern)] as const,
   );
   const join = (part: "source" | "text"): string =>
     joinJson(
@@ -73,20 +73,21 @@ function toNode(value: unknown, json: unknown, intern: Intern): JsonNode {
   return { kind, source: join("source"), text: intern(join("text")), object, children: new Map(entries) };
 }
 
-/** Returns the object whose fields `JSON.stringify` writes. */
-function jsonFormOf(object: object): object {
+/** Reads an object's fields, and those that only its `toJSON` has. Its own come first, since `toJSON` may copy them. */
+function newFieldReader(object: object = {}): (name: string) => unknown {
   const toJson: unknown = Reflect.get(object, "toJSON");
-  return typeof toJson === "function" ? (Object(Reflect.apply(toJson, object, [])) as object) : object;
+  const form = typeof toJson === "function" ? (Object(Reflect.apply(toJson, object, [])) as object) : object;
+  return (name): unknown => Reflect.get(object, name) ?? Reflect.get(form, name);
 }
 
 /** Copies a tree, with the objects that `value` has in the same places. */
 export function withObjectsOf(value: unknown, node: JsonNode): JsonNode {
   if (node.kind === "scalar") return node;
   const object = typeof value === "object" && value !== null ? value : undefined;
-  const form = object && jsonFormOf(object);
+  const fieldOf = newFieldReader(object);
   const entries = node.children
     .entries()
-    .map(([name, child]) => [name, withObjectsOf(form && Reflect.get(form, name), child)] as const);
+    .map(([name, child]) => [name, withObjectsOf(fieldOf(name), child)] as const);
   return { ...node, object, children: new Map(entries) };
 }
 

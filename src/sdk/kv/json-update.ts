@@ -103,7 +103,7 @@ export function keepUnseen(roots: Versions, keeps: (name: string, owner: Revisio
   if (isRootSpread && hasDropped(roots.seen)) refuse("fields that the parser drops");
   const json = render(roots.wanted, roots.seen, true);
   if (mayLoseFields(roots, roots.untraced, outcome)) refuse("fields that the parser drops");
-  if (mayLoseDigits(roots.stored, roots.seen, outcome)) refuse("the digits of large numbers");
+  if (mayLoseDigits(roots.stored, outcome)) refuse("the digits of large numbers");
   return json;
 }
 
@@ -127,8 +127,7 @@ function identify({ seen, wanted, origins, successors }: Versions): Identities {
   const originOf: Identities["originOf"] = (node, place) => {
     const origin = sameObject(node) ?? successors.get(node);
     // A second reference neither copies dropped fields nor overwrites them.
-    const isCopy =
-      references.has(node) && [origin, place].some((one) => one !== undefined && hasDropped(one));
+    const isCopy = references.has(node) && [origin, place].some((one) => one && walk(one).some(hasDropped));
     return isCopy ? undefined : origin;
   };
   return { originOf, survivors: new Set(walk(wanted).map(sameObject)), isRootSpread: spreadFrom.has(wanted) };
