@@ -113,8 +113,7 @@ function matchElements(before: readonly Element[], after: readonly Element[]): M
     const isCertain =
       (found.length === group.length && isUniform(group, "text")) ||
       (found.length >= group.length && isUniform(found, "source"));
-    if (!isCertain || !group.every((one, at) => one.node.kind === "scalar" || agrees(one, found[at])))
-      continue;
+    if (!isCertain || !group.every((one, at) => agrees(one, found[at]))) continue;
     for (const [at, { name }] of group.entries()) {
       if (found[at] !== undefined) places.set(name, found[at].node);
     }
@@ -127,7 +126,8 @@ function isUniform([first, ...rest]: readonly Element[], form: "text" | "source"
 }
 
 /** Tests whether the fields that both elements have are equal. Unless the seen one has none, they must share one. */
-function agrees({ fields }: Element, stored: Element | undefined): boolean {
+function agrees({ node, fields }: Element, stored: Element | undefined): boolean {
+  if (node.kind === "scalar") return true;
   const shared = [...fields].filter(([path]) => stored?.fields.has(path));
   return (
     (shared.length > 0 || fields.size === 0) &&
