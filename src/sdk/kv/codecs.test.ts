@@ -431,6 +431,13 @@ test("elements change freely if the parser converts a long string of digits exac
   );
 });
 
+test("a long string of digits may change to the one that it would round to", async () => {
+  const change: Change = () => ({ id: "9007199254740996" });
+  expect(await updated('{"id":"9007199254740995","extra":1}', change, stripping)).toBe(
+    '{"id":"9007199254740996","extra":1}',
+  );
+});
+
 test("an update writes the digits of JSON.rawJSON, also those that round to a stored number", async () => {
   const change: Change = () => ({ id: JSON.rawJSON(second), n: JSON.rawJSON(first) });
   expect(await updated(`{"id":${first}}`, change)).toBe(`{"id":${second},"n":${first}}`);

@@ -28,13 +28,16 @@ export function mayLoseFields(roots: Revision, untraced: ReadonlySet<JsonNode>, 
 }
 
 /** Tests whether the merge writes a new value that reads like a rounded one. */
-export function mayLoseDigits(stored: JsonNode, { added }: Outcome): boolean {
+export function mayLoseDigits(stored: JsonNode, seen: JsonNode, { added }: Outcome): boolean {
   const written = new Set(added.map(({ text }) => text));
+  const shown = new Set(walk(seen).map(({ text }) => text));
   return walk(stored).some((node) => {
     if (isRounded(node) && written.has(node.text)) return true;
     const number = longNumberOf(node);
-    const forms = [String(number), `"${number}"`];
-    return number !== undefined && !forms.includes(node.source) && forms.some((one) => written.has(one));
+    if (number === undefined || node.source.includes(String(number))) return false;
+    // A string keeps its digits unless the parser converts it.
+    const converted = isRounded(node) ? `"${number}"` : String(number);
+    return shown.has(converted) && written.has(converted);
   });
 }
 

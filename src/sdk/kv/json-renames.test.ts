@@ -139,13 +139,35 @@ test("an update that leaves out a derived value does not delete its source", asy
   );
 });
 
-test("a new element does not delete the dropped defaults that the parser would give it", async () => {
-  const inheriting = (value: unknown): unknown => {
-    const { list, defaults } = value as Document & { defaults?: Row };
-    return { list: list.map((row) => ({ ...defaults, ...row })) };
+test.each([0, 1])(
+  "a new element at %d does not delete the dropped defaults that it would get",
+  async (at) => {
+    const inheriting = (value: unknown): unknown => {
+      const { list, defaults } = value as Document & { defaults?: Row };
+      return { list: list.map((row) => ({ ...defaults, ...row })) };
+    };
+    const change = withList((list) => list.toSpliced(at, 0, { id: 2 }));
+    expect(await rejection(updated('{"defaults":{"n":1},"list":[{"id":1}]}', change, inheriting))).toThrow(
+      "read the update differently",
+    );
+  },
+);
+
+test("a renamed list is deleted, but not an object of which the parser shows only a part", async () => {
+  const renaming = (value: unknown): unknown => {
+    const { old, list } = value as Document & { old?: Row[] };
+    return { list: old ?? list };
   };
-  const change = withList((list) => [...list, { id: 2 }]);
-  expect(await rejection(updated('{"defaults":{"n":1},"list":[{"id":1}]}', change, inheriting))).toThrow(
+  expect(
+    await updated(
+      '{"old":[{"n":1}]}',
+      withList(() => []),
+      renaming,
+    ),
+  ).toBe('{"list":[]}');
+
+  const flattening = (value: unknown): unknown => ({ n: (value as { db?: Row }).db?.n ?? (value as Row).n });
+  expect(await rejection(updated('{"db":{"n":1,"extra":"a"}}', () => ({ n: 2 }), flattening))).toThrow(
     "read the update differently",
   );
 });

@@ -45,17 +45,25 @@ export function mergeFaithfully(versions: Versions, reader: Reader): string {
     const [probes, unchangedProbes] = [probe(versions, names, reader), probe(unchanged, names, reader)];
     const partial = merge(versions, (name, owner) => {
       const differences = probes.get(name)?.get(owner.wanted) ?? [];
+      // The caller's result lacks the field, so it must not reappear.
+      if (differences.some(({ path }) => path[0] === name)) return false;
+      if (differences.length === 0 || mayHoldMore(owner.seen, name)) return true;
       const isAppliedTwice = unchangedProbes.get(name)?.has(owner.seen) === true;
-      return !differences.some((one) => isAppliedTwice || undoesChange(one, name, owner.seen));
+      return !differences.some((one) => isAppliedTwice || undoesChange(one, owner.seen));
     });
     if (compare(partial).size === 0) return partial.json;
   }
   throw new Error("the parser would read the update differently beside the fields that it drops");
 }
 
-/** Tests whether the dropped field `name` of `owner` reappears, or overrides a value that the caller has changed. */
-function undoesChange({ path, wanted, expected }: Difference, name: string, owner: JsonNode): boolean {
-  if (path[0] === name) return true;
+/** Tests whether a dropped field is a list or an object that its owner does not show whole under another name. */
+function mayHoldMore({ stored, children }: JsonNode, name: string): boolean {
+  const field = stored?.children.get(name);
+  return field?.kind !== "scalar" && !children.values().some(({ text }) => text === field?.text);
+}
+
+/** Tests whether a dropped field of `owner` overrides a value that the caller has changed. */
+function undoesChange({ path, wanted, expected }: Difference, owner: JsonNode): boolean {
   // The parser adds this value in any case, so leaving it out deletes nothing.
   if (wanted === undefined && expected !== undefined) return false;
   const seen = path.reduce<JsonNode | undefined>((node, step) => node?.children.get(step), owner);

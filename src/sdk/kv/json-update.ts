@@ -103,7 +103,7 @@ export function keepUnseen(roots: Versions, keeps: (name: string, owner: Revisio
   if (isRootSpread && hasDropped(roots.seen)) refuse("fields that the parser drops");
   const json = render(roots.wanted, roots.seen, true);
   if (mayLoseFields(roots, roots.untraced, outcome)) refuse("fields that the parser drops");
-  if (mayLoseDigits(roots.stored, outcome)) refuse("the digits of large numbers");
+  if (mayLoseDigits(roots.stored, roots.seen, outcome)) refuse("the digits of large numbers");
   return json;
 }
 
