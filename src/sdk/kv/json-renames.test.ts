@@ -171,3 +171,9 @@ test("a renamed list is deleted, but not an object of which the parser shows onl
     "read the update differently",
   );
 });
+
+test("a parser that renames nothing may drop any number of names", async () => {
+  const fields = Array.from({ length: 40 }, (_, at) => `"extra${at}":0`).join();
+  const parser = (value: unknown): unknown => ({ n: (value as Row).n });
+  expect(await updated(`{"n":1,${fields}}`, () => ({ n: 2 }), parser)).toBe(`{"n":2,${fields}}`);
+});
