@@ -1,7 +1,7 @@
 /** Finds the dropped fields and digits that a merge has left out although their value may live on in another. */
 import { hasDropped, isRounded, longNumberOf, walk, type JsonNode, type Revision } from "./json-tree.ts";
 
-/** What a merge has made of the seen values. */
+/** Records which seen values a merge has kept or replaced, and which values it has added. */
 export interface Outcome {
   readonly kept: Set<JsonNode | undefined>;
   readonly added: JsonNode[];

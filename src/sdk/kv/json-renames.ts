@@ -24,12 +24,12 @@ interface Difference extends Readings {
   readonly path: readonly string[];
 }
 
-/** By that wanted object, if there is one. */
+/** Groups differences by that wanted object, or by `undefined` if there is none. */
 type Differences = ReadonlyMap<JsonNode | undefined, readonly Difference[]>;
 
 /**
- * Returns the wanted JSON with the unseen parts. An object loses a field that would undo its change, or that the parser
- * would apply a second time. Throws if the result is still read differently.
+ * Returns the wanted JSON with the unseen parts. An object loses a field that would undo its change, reappear in the
+ * parser's result, or be applied a second time. Throws if the result is still read differently.
  */
 export function mergeFaithfully(versions: Versions, reader: Reader): string {
   const { seen, wanted } = versions;
