@@ -97,14 +97,6 @@ test("an update keeps the fields that the parser drops", async () => {
   expect(await updated(stored, setN, stripping)).toBe('{"extra":[1],"list":[{"n":1,"extra":true}],"n":2}');
 });
 
-test("a field that the parser renames does not return", async () => {
-  const renaming = (value: unknown): unknown => {
-    const { id, old, n } = value as Row & { old?: number };
-    return { id, n: old ?? n };
-  };
-  expect(await updated(`{"id":${first},"old":1}`, setN, renaming)).toBe(`{"id":${first},"n":2}`);
-});
-
 test("an update refuses a document with invalid UTF-8", async () => {
   expect(await rejection(updated(Uint8Array.of(0x22, 0xff, 0x22), (value) => value))).toThrow(
     "invalid value of k",
@@ -142,19 +134,7 @@ test.each<[string, string, unknown]>([
   ["copied to another name", owner, { former: { n: 1 } }],
   ["part of a replaced one", '{"owner":{"n":1,"login":{"extra":"a"}}}', { owner: { n: 2, login: {} } }],
 ])("an update is refused if an object with dropped fields is %s", async (_, stored, wanted) => {
-  expect(await rejection(updated(stored, () => wanted, stripping))).toThrow(
-    "keep, spread or change their object",
-  );
-});
-
-test.each<[string, string, string]>([
-  ["dropped fields", '{"n":1}', '"extra":"a"'],
-  ["digits", a, `"id":${second}`],
-])("a spread that replaces another object keeps its own %s", async (_, replaced, part) => {
-  const promoting = withMembers(({ next }) => ({ owner: { ...next, n: 3 } }));
-  expect(await updated(`{"owner":${replaced},"next":{${part},"n":2}}`, promoting, stripping)).toBe(
-    `{"owner":{${part},"n":3}}`,
-  );
+  expect(await rejection(updated(stored, () => wanted, stripping))).toThrow("change their object in place");
 });
 
 test("an update is refused if a clone with dropped fields replaces another object", async () => {
@@ -360,21 +340,20 @@ test.each<[string, (members: Members) => unknown]>([
 });
 
 test.each([undefined, stripping])(
-  "spread elements keep the large numbers of their objects and lists",
+  "a spread element keeps the large numbers of its objects and lists",
   async (parser) => {
-    const stored = `{"list":[{"owner":{"id":${first}}},{"n":1,"list":[${first}]},{"n":2,"list":[{"id":${second}}]}]}`;
-    const change: Change = ({ list }) => {
-      const [owned, numbers, rows] = list as { owner: Row; list: unknown[] }[];
-      return {
-        list: [
-          { ...owned, owner: { ...owned!.owner, n: 1 } },
-          { ...numbers, list: [...numbers!.list, 2] },
-          { ...rows, list: [...rows!.list, 3] },
-        ],
-      };
-    };
-    expect(await updated(stored, change, parser)).toBe(
-      `{"list":[{"owner":{"id":${first},"n":1}},{"n":1,"list":[${first},2]},{"n":2,"list":[{"id":${second}},3]}]}`,
+    const row = `{"owner":{"id":${first}},"ids":[${first}],"rows":[{"id":${second}}]}`;
+    const change = withList(
+      (list) =>
+        (list as { owner: Row; ids: number[]; rows: unknown[] }[]).map((one) => ({
+          ...one,
+          owner: { ...one.owner, n: 1 },
+          ids: [...one.ids, 2],
+          rows: [...one.rows, 3],
+        })) as Row[],
+    );
+    expect(await updated(`{"list":[${row}]}`, change, parser)).toBe(
+      `{"list":[{"owner":{"id":${first},"n":1},"ids":[${first},2],"rows":[{"id":${second}},3]}]}`,
     );
   },
 );
@@ -471,16 +450,6 @@ test("elements that the parser converts or filters, and that hide nothing, chang
   const filtering = (value: unknown): unknown => negated({ list: (value as Document).list.slice(1) });
   expect(await updated('{"list":[{"id":1,"n":1},{"id":2,"n":2}]}', change, filtering)).toBe(
     '{"list":[{"id":-2,"n":0}]}',
-  );
-});
-
-test("the other dropped fields stay beside one that the parser renames", async () => {
-  const renaming = (value: unknown): unknown => ({ n: (value as { old?: number }).old ?? (value as Row).n });
-  expect(await updated('{"old":1,"extra":"a"}', setN, renaming)).toBe('{"extra":"a","n":2}');
-
-  const fields = Array.from({ length: 40 }, (_, at) => `"extra${at}":0`).join();
-  expect(await rejection(updated(`{"old":1,${fields}}`, setN, renaming))).toThrow(
-    "read the update differently",
   );
 });
 

@@ -1,10 +1,11 @@
 import type { KvCodec, Parser } from "./types.ts";
 import { linkToStored } from "./json-links.ts";
 import { findNeighbors, findOwners, Origins, successorsOf } from "./json-origins.ts";
-import { mergeFaithfully } from "./json-renames.ts";
+import { checkReread } from "./json-reread.ts";
+import { checkSpreads } from "./json-spreads.ts";
 import { checkTrace } from "./json-trace.ts";
 import { compact, newIntern, toTree, withObjectsOf, type Intern, type JsonNode } from "./json-tree.ts";
-import type { Versions } from "./json-update.ts";
+import { keepUnseen, type Versions } from "./json-update.ts";
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
@@ -36,8 +37,8 @@ export const bytesCodec: KvCodec<Uint8Array> = {
 interface Edit<T> {
   readonly value: T;
   readonly encode: (changed: T) => Uint8Array;
-  /** Begins an edit that recognizes spreads. Absent if no object needs that. */
-  readonly trace?: (() => TracedEdit<T>) | undefined;
+  /** Begins an edit that recognizes spreads, after `encode` has refused `first`. Absent if no object needs that. */
+  readonly trace?: ((first: T) => TracedEdit<T>) | undefined;
 }
 
 /** The stored value twice, for two runs of one change. */
@@ -79,13 +80,20 @@ export function jsonCodec<T>(parser: Parser<T> = (value) => value as T): LossyCo
         successors: new Map(),
         untraced: owners,
       };
-      return rewrite(bytes, mergeFaithfully(versions, { reread, intern }));
+      const merge = keepUnseen(versions);
+      checkReread(versions, merge, { reread, intern });
+      return rewrite(bytes, merge.json);
     };
-    return { value, encode, trace: owners.size === 0 ? undefined : () => traceTrees(bytes, text) };
+    return {
+      value,
+      encode,
+      trace: owners.size === 0 ? undefined : (first) => traceTrees(bytes, text, first),
+    };
   };
 
-  const traceTrees = (bytes: Uint8Array, text: string): TracedEdit<T> => {
+  const traceTrees = (bytes: Uint8Array, text: string, first: T): TracedEdit<T> => {
     const { value: marked, stored, seen, owners, intern } = readDocument(text, parse);
+    const firstResult = toTree(undefined, jsonOf(first), intern);
     const unmarked = parse(parseJson(text));
     const unmarkedSeen = toTree(unmarked, jsonOf(unmarked), intern);
     const [marks, neighborMarks] = [new Origins(owners), new Origins(findNeighbors(seen, owners))];
@@ -100,13 +108,13 @@ export function jsonCodec<T>(parser: Parser<T> = (value) => value as T): LossyCo
         marked: { seen, wanted },
         unmarked: { seen: unmarkedSeen, wanted: withObjectsOf(changed, wanted) },
         markedResult: toTree(undefined, jsonOf(traced), intern),
-        owners,
-        origins,
-        successors,
-        intern,
+        firstResult,
       });
       const versions: Versions = { stored, seen, wanted, origins, successors, untraced: new Set() };
-      return rewrite(bytes, mergeFaithfully(versions, { reread, intern }));
+      const merge = keepUnseen(versions);
+      checkSpreads(versions, merge, { owners, intern });
+      checkReread(versions, merge, { reread, intern });
+      return rewrite(bytes, merge.json);
     };
     const end = (): void => {
       marks.unmark();

@@ -4,9 +4,9 @@
  * An owner is an object with a part that its reader cannot see. It gets a property under a symbol of its own, and so do
  * its neighbors, the other objects in the lists around it. A spread and `Object.assign` copy it, and JSON ignores
  * it. A deep comparison sees it, so a change runs with marks only if an owner is uncertain, and the values of that run
- * are never stored. `json-trace.ts` checks its origins.
+ * are never stored. `json-trace.ts` and `json-spreads.ts` check its origins.
  */
-import { isRounded, newIntern, pathsOf, walk, type Intern, type JsonNode } from "./json-tree.ts";
+import { isRounded, newIntern, pathsIn, pathsOf, walk, type Intern, type JsonNode } from "./json-tree.ts";
 
 /** The seen objects that each object of a change's result is, or was spread from. */
 export type OriginMap = ReadonlyMap<JsonNode, readonly JsonNode[]>;
@@ -39,8 +39,7 @@ export function successorsOf(
   roots: readonly JsonNode[],
   intern: Intern,
 ): Map<JsonNode, JsonNode> {
-  const entries = roots.flatMap((root) => pathsOf(root, intern, { entersLists: true }));
-  const paths = new Map(entries.map(([path, node]) => [node, path]));
+  const paths = pathsIn(roots, intern);
   return new Map(
     soleOrigins(origins)
       .entries()

@@ -15,7 +15,6 @@ import {
 } from "./testing/updates.ts";
 
 const owner = '{"owner":{"n":1,"extra":"a"}}';
-const rows = '{"list":[{"id":1,"n":1,"extra":"a"},{"id":2,"n":2,"extra":"b"}]}';
 const pair = '{"n":1,"extra":"a"},{"n":2,"extra":"b"}';
 const isFirst = (row: Row): boolean => isDeepStrictEqual(row, { n: 1 });
 
@@ -61,39 +60,29 @@ test("a change with a spread may add values and names that vary, and its last ru
   expect(count).toBe(13);
 });
 
-test("a change with a spread stores and returns the values that it computes without marks", async () => {
+test("a change with a spread returns the values of its last run", async () => {
+  let count = 10;
+  const Value = new TextEncoder().encode(owner);
+  const { value } = await changeValue(jsonCodec(stripping), { Key: "k", Value }, (stored) => ({
+    owner: { ...(stored as Members)["owner"], n: (count += 1) },
+  }));
+  expect(value).toEqual({ owner: { n: 13 } });
+});
+
+test("a change with a spread is refused if a new value differs only in the run with marks", async () => {
   const change = withList((list) => list.map((row) => ({ ...row, id: isFirst(row) ? 10 : 20 })));
-  const Value = new TextEncoder().encode(`{"list":[${pair}]}`);
-  const { value, bytes } = await changeValue(jsonCodec(stripping), { Key: "k", Value }, (stored) =>
-    change(stored as Document),
-  );
-  expect(new TextDecoder().decode(bytes)).toBe(
-    '{"list":[{"n":1,"extra":"a","id":10},{"n":2,"extra":"b","id":20}]}',
-  );
-  expect(value).toEqual({
-    list: [
-      { n: 1, id: 10 },
-      { n: 2, id: 20 },
-    ],
-  });
-});
-
-test("spreads that exchange their values keep their own fields, if another field identifies them", async () => {
-  const exchanging = withList((list) => list.map((row) => ({ ...row, n: 3 - row.n! })));
-  expect(await updated(rows, exchanging, stripping)).toBe(
-    '{"list":[{"id":1,"n":2,"extra":"a"},{"id":2,"n":1,"extra":"b"}]}',
-  );
-  expect(await rejection(updated(`{"list":[${pair}]}`, exchanging, stripping))).toThrow(
-    "no unchanged field identifies",
+  expect(await rejection(updated('{"list":[{"n":1,"extra":"a"}]}', change, stripping))).toThrow(
+    "different results",
   );
 });
 
-test("several fields together identify a spread element", async () => {
-  const stored =
-    '{"list":[{"id":1,"n":1,"extra":"a"},{"id":1,"n":2,"extra":"b"},{"id":2,"n":1,"extra":"c"}]}';
-  const change = withList((list) => list.slice(1).map((row) => ({ ...row, on: true })));
-  expect(await updated(stored, change, stripping)).toBe(
-    '{"list":[{"id":1,"n":2,"extra":"b","on":true},{"id":2,"n":1,"extra":"c","on":true}]}',
+test("a change with a spread is refused if only the run with marks passes on a neighbor", async () => {
+  const change = withList(([first, second]) => [
+    { ...first, id: 1 },
+    isFirst(second!) ? { ...second } : second!,
+  ]);
+  expect(await rejection(updated('{"list":[{"n":2,"extra":"a"},{"n":1}]}', change, stripping))).toThrow(
+    "different results",
   );
 });
 
@@ -106,7 +95,7 @@ test("one of two equal elements may be spread while the other is passed on", asy
 });
 
 test.each<[string, (list: Row[]) => Row[], string]>([
-  ["alone remains", (list) => [{ ...firstOrLast(list), n: 3 }], "no unchanged field identifies"],
+  ["alone remains", (list) => [{ ...firstOrLast(list), n: 3 }], "could be that of another"],
   [
     "moves to the end",
     (list) => [...list.filter((row) => row !== firstOrLast(list)), { ...firstOrLast(list), n: 3 }],
@@ -119,46 +108,6 @@ test.each<[string, (list: Row[]) => Row[], string]>([
   },
 );
 
-test.each<[string, (list: Row[]) => object[], [stored: string, expected: string]]>([
-  [
-    "renames one",
-    (list) => list.map((row) => ({ ...row, id: row.id === 1 ? 9 : row.id })),
-    [
-      '{"id":1,"n":0,"extra":"a"},{"id":2,"n":0,"extra":"b"}',
-      '{"id":9,"n":0,"extra":"a"},{"id":2,"n":0,"extra":"b"}',
-    ],
-  ],
-  [
-    "changes another field in each",
-    ([one, other]) => [
-      { ...one, id: 9 },
-      { ...other, n: 9 },
-    ],
-    [
-      '{"id":1,"n":1,"extra":"a"},{"id":2,"n":2,"extra":"b"}',
-      '{"id":9,"n":1,"extra":"a"},{"id":2,"n":9,"extra":"b"}',
-    ],
-  ],
-  [
-    "keeps a nested ID",
-    (list) => (list as { meta: Row }[]).map((row) => ({ ...row, meta: { ...row.meta, n: 2 } })),
-    [
-      '{"meta":{"id":1,"n":1},"extra":"a"},{"meta":{"id":2,"n":1},"extra":"b"}',
-      '{"meta":{"id":1,"n":2},"extra":"a"},{"meta":{"id":2,"n":2},"extra":"b"}',
-    ],
-  ],
-  [
-    "gives one the defaults of another",
-    ([one, other]) => [{ ...one }, { ...one, ...other }],
-    ['{"id":1,"n":5},{"id":2,"extra":"b"}', '{"id":1,"n":5},{"id":2,"extra":"b","n":5}'],
-  ],
-])(
-  "a change that spreads all elements keeps their fields if it %s",
-  async (_, change, [stored, expected]) => {
-    expect(await updated(`{"list":[${stored}]}`, withList(change), stripping)).toBe(`{"list":[${expected}]}`);
-  },
-);
-
 test("a change with a spread may keep the original under a name that varies", async () => {
   let count = 0;
   const archiving = withMembers((value) => ({
@@ -168,41 +117,16 @@ test("a change with a spread may keep the original under a name that varies", as
   expect(await updated(owner, archiving, stripping)).toBe('{"owner":{"n":2,"extra":"a"},"v3":{"n":1}}');
 });
 
-test("a spread gets nothing of a removed element whose ID it takes", async () => {
-  const renaming = withList(([row]) => [{ ...row, id: 2 }]);
-  const removed = '{"id":2,"n":2,"extra":"b"}';
-  expect(await updated(`{"list":[{"id":1,"n":1,"extra":"a"},${removed}]}`, renaming, stripping)).toBe(
-    '{"list":[{"id":2,"n":1,"extra":"a"}]}',
-  );
-  expect(await updated(`{"list":[{"id":1,"n":1},${removed}]}`, renaming, stripping)).toBe(
-    '{"list":[{"id":2,"n":1}]}',
-  );
-});
-
-test("the spread of a neighbor needs an ID if the change also removes an element with dropped fields", async () => {
-  const change = withList((list) => [{ ...firstOrLast(list), n: 3 }]);
-  expect(await rejection(updated('{"list":[{"n":1,"extra":"a"},{"n":2}]}', change, stripping))).toThrow(
-    "no unchanged field identifies",
-  );
-});
-
-test("an update may remove an element with dropped fields while it spreads those without", async () => {
-  const change = withList((list) => list.slice(1).map((row) => ({ ...row, n: 2 })));
-  expect(await updated('{"list":[{"id":1,"extra":"a"},{"id":2},{"id":3}]}', change, stripping)).toBe(
-    '{"list":[{"id":2,"n":2},{"id":3,"n":2}]}',
-  );
-});
-
-test("spreads of elements without dropped fields need no ID, and keep no mark", async () => {
+test("the spread of a neighbor keeps no mark", async () => {
   const copies: Row[] = [];
-  const change = withList(([first, ...rest]) => {
-    copies.push(...rest.map((row) => ({ ...row, n: 0 })));
-    return [{ ...first, n: 0 }, ...copies.slice(-2)];
+  const change = withList(([first, second]) => {
+    copies.push({ ...second, n: 0 });
+    return [{ ...first }, copies.at(-1)!];
   });
-  expect(await updated('{"list":[{"id":1,"extra":"a"},{"n":1},{"n":2}]}', change, stripping)).toBe(
-    '{"list":[{"id":1,"extra":"a","n":0},{"n":0},{"n":0}]}',
+  expect(await updated('{"list":[{"id":1,"extra":"a"},{"n":1}]}', change, stripping)).toBe(
+    '{"list":[{"id":1,"extra":"a"},{"n":0}]}',
   );
-  expect(copies.flatMap((row) => Object.getOwnPropertySymbols(row))).toEqual([]);
+  expect(copies.map((row) => Reflect.ownKeys(row))).toEqual([["n"], ["n"], ["n"]]);
 });
 
 test("an update may remove a nested element while it spreads the parents", async () => {

@@ -122,6 +122,12 @@ export function pathsOf(
   return found;
 }
 
+/** Maps each value of the trees to its path, also those in lists. */
+export function pathsIn(roots: readonly JsonNode[], intern: Intern): Map<JsonNode, string> {
+  const entries = roots.flatMap((root) => pathsOf(root, intern, { entersLists: true }));
+  return new Map(entries.map(([path, node]) => [node, path]));
+}
+
 export function countBy(texts: readonly string[]): Map<string, number> {
   const counts = new Map<string, number>();
   for (const text of texts) counts.set(text, (counts.get(text) ?? 0) + 1);

@@ -30,14 +30,18 @@ export interface Versions {
   readonly untraced: ReadonlySet<JsonNode>;
 }
 
-function refuse(part: string): never {
+export interface Merge extends Outcome {
+  readonly json: string;
+}
+
+function refuse(): never {
   throw new Error(
-    `the update may lose ${part}: keep, spread or change their object, and add new ones in another update`,
+    "the update may lose fields that the parser drops: change their object in place, and add new ones in another update",
   );
 }
 
-/** Returns the JSON of `wanted` with those parts. Throws if their owner is uncertain. `keeps` selects fields. */
-export function keepUnseen(roots: Versions, keeps: (name: string, owner: Revision) => boolean): string {
+/** Adds those parts to `wanted`. Throws if their owner is uncertain. */
+export function keepUnseen(roots: Versions): Merge {
   const { originOf, survivors, isRootSpread } = identify(roots);
   const outcome: Outcome = { kept: new Set(), added: [], predecessors: new Map(), results: new Map() };
   const { kept, added, predecessors, results } = outcome;
@@ -51,7 +55,7 @@ export function keepUnseen(roots: Versions, keeps: (name: string, owner: Revisio
     const isRoot = wanted === roots.wanted;
     const own = originOf(wanted, place);
     if (own === undefined && place?.kind === wanted.kind && isContested(wanted, place)) {
-      refuse("fields that the parser drops");
+      refuse();
     }
     const seen =
       own ?? (place?.kind === wanted.kind && (isRoot || !survivors.has(place)) ? place : undefined);
@@ -85,26 +89,26 @@ export function keepUnseen(roots: Versions, keeps: (name: string, owner: Revisio
         "the parser drops fields or digits of elements that it also converts: leave them unconverted",
       );
     }
-    if (dropped !== undefined && !isCertain) refuse("fields that the parser drops");
+    if (dropped !== undefined && !isCertain) refuse();
 
     if (seen !== undefined) results.set(seen, wanted);
     const places = seen?.kind === "list" ? matchEqual({ seen, wanted }, survivors) : seen?.children;
-    const entries = new Map(
-      dropped
-        ?.filter(([name]) => seen !== undefined && keeps(name, { seen, wanted }))
-        .map(([name, node]) => [name, node.source]),
-    );
+    const entries = new Map(dropped?.map(([name, node]) => [name, node.source]));
     for (const [name, child] of wanted.children) {
       entries.set(name, render(child, places?.get(name), isCertain));
     }
     return joinJson(wanted.kind, inStoredOrder(entries, seen?.stored));
   };
 
-  if (isRootSpread && hasDropped(roots.seen)) refuse("fields that the parser drops");
+  if (isRootSpread && hasDropped(roots.seen)) refuse();
   const json = render(roots.wanted, roots.seen, true);
-  if (mayLoseFields(roots, roots.untraced, outcome)) refuse("fields that the parser drops");
-  if (mayLoseDigits(roots.stored, roots.seen, outcome)) refuse("the digits of large numbers");
-  return json;
+  if (mayLoseFields(roots, roots.untraced, outcome)) refuse();
+  if (mayLoseDigits(roots.stored, roots.seen, outcome)) {
+    throw new Error(
+      "the update may lose the digits of large numbers: change their object in place, or write them with JSON.rawJSON",
+    );
+  }
+  return { ...outcome, json };
 }
 
 interface Identities {

@@ -34,7 +34,7 @@ export async function changeValue<T>(
   try {
     return { value, bytes: orInvalid(pair.Key, () => edit.encode(value)) };
   } catch (refusal) {
-    const trace = orInvalid(pair.Key, () => edit.trace?.());
+    const trace = orInvalid(pair.Key, () => edit.trace?.(value));
     if (trace === undefined) throw refusal;
     try {
       const traced = await change(trace.marked);

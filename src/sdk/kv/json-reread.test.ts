@@ -1,14 +1,6 @@
 import { expect, test } from "bun:test";
 import { rejection } from "../../lib/testing/rejection.ts";
-import {
-  stripping,
-  updated,
-  withList,
-  withMembers,
-  type Change,
-  type Document,
-  type Row,
-} from "./testing/updates.ts";
+import { stripping, updated, withList, type Change, type Document, type Row } from "./testing/updates.ts";
 
 interface Logged extends Document {
   log: object[];
@@ -49,24 +41,62 @@ test("a log's reference to an element shows none of its dropped fields", async (
 
 const renamed = ({ old, n }: Row & { old?: number }): unknown => ({ n: old ?? n });
 
-test("a renamed field leaves only the object whose change it would undo", async () => {
-  const parser = (value: unknown): unknown => ({
-    list: (value as Document).list.map((row) => ({ id: row.id, ...(renamed(row) as Row) })),
-  });
-  const change = withList((list) => list.map((row) => (row.id === 1 ? Object.assign(row, { n: 9 }) : row)));
-  expect(await updated('{"list":[{"id":1,"old":1},{"id":2,"old":2}]}', change, parser)).toBe(
-    '{"list":[{"id":1,"n":9},{"id":2,"old":2,"n":2}]}',
-  );
+type Stored = Document & { old?: number; max?: number; db?: Row };
+
+test.each<[string, (value: Stored) => unknown, [stored: string, wanted: object]]>([
+  ["undo the change", renamed, ['{"old":1}', { n: 2 }]],
+  ["bring back a deleted one", renamed, ['{"old":1}', {}]],
+  ["cap the new value", ({ n = 0, max = 9 }) => ({ n: Math.min(n, max) }), ['{"n":1,"max":5}', { n: 7 }]],
+  ["be added twice", ({ n = 0, old = 0 }) => ({ n: n + old }), ['{"n":1,"old":2}', { n: 3 }]],
+  [
+    "show in another variant",
+    (value) => (value.n === 1 ? stripping(value) : value),
+    ['{"n":1,"extra":["a"]}', { n: 2 }],
+  ],
+  ["replace a list", ({ old, list }) => ({ list: old ?? list }), ['{"old":[{"n":1}]}', { list: [] }]],
+  [
+    "override it from a section",
+    ({ db, n }) => ({ n: db?.n ?? n }),
+    ['{"db":{"n":1,"extra":"a"}}', { n: 2 }],
+  ],
+])("an update is refused if a dropped field would %s", async (_, parser, [stored, wanted]) => {
+  expect(
+    await rejection(
+      updated(
+        stored,
+        () => wanted,
+        (value) => parser(value as Stored),
+      ),
+    ),
+  ).toThrow("read the update differently");
 });
 
-test("a renamed field does not bring back one that the change deletes", async () => {
+test.each<[string, (value: Stored) => unknown, string]>([
+  ["prefers the new name", ({ old, n }) => ({ n: n ?? old }), '{"old":1,"extra":"a","n":2}'],
+  [
+    "deletes the old name",
+    (value) => {
+      const result = renamed(value);
+      delete value.old;
+      return result;
+    },
+    '{"extra":"a","n":2}',
+  ],
+])("a renamed field can be changed if the parser %s", async (_, parser, expected) => {
   expect(
     await updated(
       '{"old":1,"extra":"a"}',
-      () => ({}),
-      (value) => renamed(value as Row),
+      () => ({ n: 2 }),
+      (value) => parser(value as Stored),
     ),
-  ).toBe('{"extra":"a"}');
+  ).toBe(expected);
+});
+
+test("a renamed field stays if the update changes another", async () => {
+  const parser = (value: unknown): unknown => ({ id: (value as Row).id, ...(renamed(value as Row) as Row) });
+  expect(await updated('{"id":1,"old":1}', (value) => ({ ...value, id: 2 }), parser)).toBe(
+    '{"id":2,"old":1,"n":1}',
+  );
 });
 
 test("an update is refused if another object's dropped field would undo it", async () => {
@@ -77,12 +107,6 @@ test("an update is refused if another object's dropped field would undo it", asy
   expect(await rejection(updated('{"db":{"old":1}}', (value) => ({ ...value, n: 2 }), hoisting))).toThrow(
     "read the update differently",
   );
-});
-
-test("a field stays in the document if only a section's field of that name is renamed", async () => {
-  const parser = (value: unknown): unknown => ({ db: renamed((value as { db: Row }).db) });
-  const change = withMembers((value) => ({ db: Object.assign(value["db"]!, { n: 2 }) }));
-  expect(await updated('{"old":7,"db":{"old":1}}', change, parser)).toBe('{"old":7,"db":{"n":2}}');
 });
 
 test("a dropped field stays if the parser derives a value from it", async () => {
@@ -117,21 +141,6 @@ test("a renamed field does not undo a change in a list that the parser sorts", a
   );
 });
 
-test("a dropped field does not reappear when its object changes to a variant that reads it", async () => {
-  const union = (value: unknown): unknown => ((value as Row).n === 1 ? stripping(value) : value);
-  expect(await updated('{"n":1,"extra":"a"}', () => ({ n: 2 }), union)).toBe('{"n":2}');
-});
-
-test("a field that the parser adds to another is not added twice", async () => {
-  const folding = (value: unknown): unknown => {
-    const { id, n = 0, old = 0 } = value as Row & { old?: number };
-    return { id, n: n + old };
-  };
-  expect(await updated('{"id":1,"n":1,"old":2,"extra":"a"}', (value) => ({ ...value, id: 2 }), folding)).toBe(
-    '{"id":2,"n":3,"extra":"a"}',
-  );
-});
-
 test("an update that leaves out a derived value does not delete its source", async () => {
   const deriving = (value: unknown): unknown => ({ hasExtra: "extra" in (value as Row) });
   expect(await rejection(updated('{"extra":"a"}', () => ({}), deriving))).toThrow(
@@ -152,28 +161,3 @@ test.each([0, 1])(
     );
   },
 );
-
-test("a renamed list is deleted, but not an object of which the parser shows only a part", async () => {
-  const renaming = (value: unknown): unknown => {
-    const { old, list } = value as Document & { old?: Row[] };
-    return { list: old ?? list };
-  };
-  expect(
-    await updated(
-      '{"old":[{"n":1}]}',
-      withList(() => []),
-      renaming,
-    ),
-  ).toBe('{"list":[]}');
-
-  const flattening = (value: unknown): unknown => ({ n: (value as { db?: Row }).db?.n ?? (value as Row).n });
-  expect(await rejection(updated('{"db":{"n":1,"extra":"a"}}', () => ({ n: 2 }), flattening))).toThrow(
-    "read the update differently",
-  );
-});
-
-test("a parser that renames nothing may drop any number of names", async () => {
-  const fields = Array.from({ length: 40 }, (_, at) => `"extra${at}":0`).join();
-  const parser = (value: unknown): unknown => ({ n: (value as Row).n });
-  expect(await updated(`{"n":1,${fields}}`, () => ({ n: 2 }), parser)).toBe(`{"n":2,${fields}}`);
-});
