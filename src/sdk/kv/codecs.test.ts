@@ -259,7 +259,6 @@ test.each<[string, (list: Row[]) => Row[], string]>([
     (list) => list.toSorted((x, y) => (y.id ?? 0) - (x.id ?? 0)),
     '{"id":2,"n":2,"extra":"b"},{"id":1,"n":1,"extra":"a"}',
   ],
-  ["filters", (list) => list.filter(({ id }) => id === 2), '{"id":2,"n":2,"extra":"b"}'],
   [
     "gives defaults to",
     (list) => list.map((row) => ({ ...row, m: 0 })),
@@ -282,7 +281,7 @@ test("a list whose elements the parser converts entirely stays as it is, or the 
         negated,
       ),
     ),
-  ).toThrow("that it also converts");
+  ).toThrow("converts or filters");
 });
 
 test("elements keep their own fields if the parser sorts them among nulls", async () => {
@@ -316,7 +315,7 @@ test("elements that differ only in nested lists keep their fields, unless the pa
         listParser((list) => list.toReversed()),
       ),
     ),
-  ).toThrow("also converts");
+  ).toThrow("converts or filters");
 });
 
 test("elements that differ only in nested lists change beside a default, but not after a sort by a renamed field", async () => {
@@ -326,7 +325,7 @@ test("elements that differ only in nested lists change beside a default, but not
   ).toBe('{"list":[{"list":[1],"extra":"b","n":5}]}');
   const sorting = listParser((list) => list.map(({ id = 0, n = 0 }) => ({ n, key: id })).toReversed());
   const stored = '{"list":[{"id":1,"n":0,"extra":"a"},{"id":2,"n":0,"extra":"b"}]}';
-  expect(await rejection(updated(stored, change, sorting))).toThrow("also converts");
+  expect(await rejection(updated(stored, change, sorting))).toThrow("converts or filters");
 });
 
 test.each<[string, (members: Members) => unknown]>([
@@ -386,7 +385,7 @@ test.each<[string, (id: unknown) => unknown]>([
   const [stored, parser] = [`{"list":[{"id":${id}}]`, listParser((list) => list.map(converted))];
   expect(await updated(`${stored}}`, setN, parser)).toBe(`${stored},"n":2}`);
   const change = withList((list) => [...list, { id: 1 }]);
-  expect(await rejection(updated(`${stored}}`, change, parser))).toThrow("that it also converts");
+  expect(await rejection(updated(`${stored}}`, change, parser))).toThrow("converts or filters");
 });
 
 test("a long number that the parser replaces is stored as replaced", async () => {
@@ -433,7 +432,7 @@ test("an element that the parser puts in the place of another gets nothing of it
   const replacing = listParser(() => [{ id: 9, n: 1 }]);
   const change = withList((list) => list.map((row) => Object.assign(row, { n: 3 })));
   expect(await rejection(updated('{"list":[{"id":1,"n":1,"extra":"a"}]}', change, replacing))).toThrow(
-    "also converts",
+    "converts or filters",
   );
 });
 
@@ -445,11 +444,10 @@ test("a field that the parser drops from only some elements stays", async () => 
   expect(await updated(`${stored}}`, setN, partly)).toBe(`${stored},"n":2}`);
 });
 
-test("elements that the parser converts or filters, and that hide nothing, change freely", async () => {
+test("elements that the parser converts, and that hide nothing, change freely", async () => {
   const change = withList((list) => list.map((row) => ({ ...row, n: 0 })));
-  const filtering = (value: unknown): unknown => negated({ list: (value as Document).list.slice(1) });
-  expect(await updated('{"list":[{"id":1,"n":1},{"id":2,"n":2}]}', change, filtering)).toBe(
-    '{"list":[{"id":-2,"n":0}]}',
+  expect(await updated('{"list":[{"id":1,"n":1},{"id":2,"n":2}]}', change, negated)).toBe(
+    '{"list":[{"id":-1,"n":0},{"id":-2,"n":0}]}',
   );
 });
 
@@ -468,9 +466,4 @@ test("a field that the parser deletes does not return", async () => {
     return stripping(value);
   };
   expect(await updated('{"id":1,"extra":1}', setN, deleting)).toBe('{"extra":1,"n":2}');
-});
-
-test("an entry that the caller deletes from the parser's Map does not return", async () => {
-  const toMap = (value: unknown): unknown => new Map(Object.entries(value as object));
-  expect(await updated('{"a":1,"b":2}', () => ({ b: 2 }), toMap)).toBe('{"b":2}');
 });

@@ -4,7 +4,15 @@ import { findNeighbors, findOwners, Origins, successorsOf } from "./json-origins
 import { checkReread } from "./json-reread.ts";
 import { checkSpreads } from "./json-spreads.ts";
 import { checkTrace } from "./json-trace.ts";
-import { compact, newIntern, toTree, withObjectsOf, type Intern, type JsonNode } from "./json-tree.ts";
+import {
+  compact,
+  jsonOf,
+  newIntern,
+  toTree,
+  withObjectsOf,
+  type Intern,
+  type JsonNode,
+} from "./json-tree.ts";
 import { keepUnseen, type Versions } from "./json-update.ts";
 
 const encoder = new TextEncoder();
@@ -154,11 +162,6 @@ function readDocument<T>(text: string, parse: (value: unknown) => T): ParsedDocu
 function rewrite(stored: Uint8Array, text: string): Uint8Array {
   strictDecoder.decode(stored);
   return encoder.encode(text);
-}
-
-/** Accepts a parser's result that cannot be stored as it is. */
-function jsonOf(value: unknown): string {
-  return JSON.stringify(value ?? null, (_, one: unknown) => (typeof one === "bigint" ? String(one) : one));
 }
 
 function parseJson(text: string): unknown {

@@ -5,7 +5,17 @@
  * which it has merely dropped fields or added defaults. Otherwise an element is linked if it is the same JavaScript
  * object, or if it agrees with exactly one stored element in every field that both have.
  */
-import { countBy, isRounded, longNumberOf, pathsOf, walk, type Intern, type JsonNode } from "./json-tree.ts";
+import { hidesByType, hidesElements, mayHide } from "./json-conversions.ts";
+import {
+  countBy,
+  hasDropped,
+  isCollection,
+  longNumberOf,
+  pathsOf,
+  walk,
+  type Intern,
+  type JsonNode,
+} from "./json-tree.ts";
 
 /** A list's element, and its scalars by path, without those in nested lists. */
 interface Element {
@@ -20,12 +30,18 @@ export function linkToStored(root: JsonNode, storedRoot: JsonNode, intern: Inter
   byObject.delete(undefined);
 
   const isStripped = newStripTest();
+  // The parser has deleted the parts that its argument no longer has.
+  const remaining = countReferences(storedRoot.object);
+  const isIntact = ({ object, children }: JsonNode): boolean =>
+    children.size > 0 && remaining.has(object) && (!Array.isArray(object) || object.length === children.size);
 
   const link = (seen: JsonNode, place: JsonNode | undefined): void => {
-    const stored = byObject.get(seen.object) ?? (place?.kind === seen.kind ? place : undefined);
+    const isSameType = place?.kind === seen.kind && !isCollection(seen.object);
+    const stored = byObject.get(seen.object) ?? (isSameType ? place : undefined);
     if (stored !== undefined) seen.stored = stored;
-    if (stored?.kind === "object" && !(seen.object instanceof Map)) {
-      // The parser has deleted a field that its argument no longer has.
+    else if (place !== undefined && isIntact(place)) linkConverted(seen, place);
+
+    if (stored?.kind === "object") {
       seen.dropped = [...stored.children].filter(
         ([name]) => !seen.children.has(name) && Object.hasOwn(stored.object ?? {}, name),
       );
@@ -33,7 +49,19 @@ export function linkToStored(root: JsonNode, storedRoot: JsonNode, intern: Inter
 
     const isChangedList = stored?.kind === "list" && !isStripped(seen, stored);
     const places = isChangedList ? matchList(seen, stored) : stored?.children;
-    for (const [name, child] of seen.children) link(child, places?.get(name));
+    for (const [name, child] of seen.children) link(child, movedTo(stored, name) ?? places?.get(name));
+  };
+
+  const linkConverted = (seen: JsonNode, stored: JsonNode): void => {
+    if (hidesByType(seen, stored, intern)) seen.dropped = "unknown";
+    if (hasDropped(seen) || isCollection(seen.object)) seen.stored = stored;
+  };
+
+  /** Returns the stored list or object that the parser's argument now has under `name`, and nowhere else. */
+  const movedTo = (parent: JsonNode | undefined, name: string): JsonNode | undefined => {
+    if (parent?.kind !== "object") return undefined;
+    const object = Object.getOwnPropertyDescriptor(parent.object ?? {}, name)?.value as object | undefined;
+    return remaining.get(object) === 1 ? byObject.get(object) : undefined;
   };
 
   const matchList = (seen: JsonNode, stored: JsonNode): Map<string, JsonNode> => {
@@ -48,10 +76,22 @@ export function linkToStored(root: JsonNode, storedRoot: JsonNode, intern: Inter
     if (unmatched.length > 0 && mayHide(left, unmatched, intern)) {
       for (const node of unmatched) if (node.kind !== "scalar") node.dropped = "unknown";
     }
+    if (isIntact(stored) && hidesElements(stored, { left, unmatched })) seen.dropped = "unknown";
     return places;
   };
 
   link(root, storedRoot);
+}
+
+/** Counts the references to each list and object in `root`. */
+function countReferences(root: object | undefined): Map<object | undefined, number> {
+  const counts = new Map([[root, 1]]);
+  for (const object of counts.keys()) {
+    for (const value of Object.values(object ?? {}) as unknown[]) {
+      if (typeof value === "object" && value !== null) counts.set(value, (counts.get(value) ?? 0) + 1);
+    }
+  }
+  return counts;
 }
 
 /** Returns a test of whether `seen` is `stored` without some fields and with some defaults, at any depth. */
@@ -132,26 +172,5 @@ function agrees({ node, fields }: Element, stored: Element | undefined): boolean
   return (
     (shared.length > 0 || fields.size === 0) &&
     shared.every(([path, text]) => stored?.fields.get(path) === text)
-  );
-}
-
-/** Tests whether stored elements may have a part that the seen ones do not show. */
-function mayHide(stored: readonly JsonNode[], seen: readonly JsonNode[], intern: Intern): boolean {
-  const [before = [], after = []] = [stored, seen].map((nodes) =>
-    nodes.flatMap((node) => pathsOf(node, intern, { entersLists: true })),
-  );
-  const shown = countBy(after.map(([path]) => path));
-  const shownTexts = new Set(after.map(([, { text }]) => text));
-  const isConverted = (node: JsonNode): boolean => {
-    const number = longNumberOf(node);
-    return number !== undefined && !node.source.includes(String(number)) && shownTexts.has(String(number));
-  };
-  // A filtered list has fewer of each path.
-  const leastCount = (count: number): number => (stored.length > seen.length ? 1 : count);
-  return (
-    before.some(([, node]) => isRounded(node) || isConverted(node)) ||
-    countBy(before.map(([path]) => path))
-      .entries()
-      .some(([path, count]) => (shown.get(path) ?? 0) < leastCount(count))
   );
 }

@@ -1,5 +1,16 @@
 /** Finds the dropped fields and digits that a merge has left out although their value may live on in another. */
-import { hasDropped, isRounded, longNumberOf, walk, type JsonNode, type Revision } from "./json-tree.ts";
+import type { OriginMap } from "./json-origins.ts";
+import {
+  hasDropped,
+  isConverted,
+  isRounded,
+  longNumberOf,
+  newIntern,
+  pathsIn,
+  walk,
+  type JsonNode,
+  type Revision,
+} from "./json-tree.ts";
 
 /** Records which seen values a merge has kept or replaced, and which values it has added. */
 export interface Outcome {
@@ -11,8 +22,20 @@ export interface Outcome {
   readonly results: Map<JsonNode, JsonNode>;
 }
 
-/** `untraced` are the seen objects whose spreads are unknown. */
-export function mayLoseFields(roots: Revision, untraced: ReadonlySet<JsonNode>, outcome: Outcome): boolean {
+export interface TracedRevision extends Revision {
+  readonly origins: OriginMap;
+  /** The seen objects whose spreads `origins` omits. */
+  readonly untraced: ReadonlySet<JsonNode>;
+}
+
+/** Tests whether a converted value is missing or changed, although its parent remains. */
+export function hasLostConverted(seen: JsonNode, { kept, results }: Outcome): boolean {
+  const values = [seen, ...results.keys().flatMap(({ children }) => children.values())];
+  return values.some((node) => isConverted(node) && !kept.has(node));
+}
+
+export function mayLoseFields(roots: TracedRevision, outcome: Outcome): boolean {
+  const { untraced } = roots;
   const { kept, added, predecessors } = outcome;
   const hasNewObject = added.some(({ kind }) => kind === "object");
   const placed = [...predecessors].filter(([node, seen]) => seen?.kind === "object" && node !== roots.wanted);
@@ -21,6 +44,7 @@ export function mayLoseFields(roots: Revision, untraced: ReadonlySet<JsonNode>, 
     (hasDropped(node) && (hasNewObject || changed.has(node.text))) ||
     (untraced.has(node) && (placed.length > 0 || mayBeInRoot(node, roots)));
 
+  if (hasNewObject && maySpreadMoved(roots, outcome)) return true;
   return walk(roots.seen).some(
     (node) =>
       (!kept.has(node) && mayLiveOn(node)) || (node.kind === "list" && hasMergedElement(node, outcome)),
@@ -38,6 +62,24 @@ export function mayLoseDigits(stored: JsonNode, seen: JsonNode, { added }: Outco
     // A string keeps its digits unless the parser converts it.
     const converted = isRounded(node) ? `"${number}"` : String(number);
     return shown.has(converted) && written.has(converted);
+  });
+}
+
+/** Tests whether an object has taken its dropped fields to another path, while its spread may be at the former. */
+function maySpreadMoved(
+  { seen, wanted, origins, untraced }: TracedRevision,
+  { added, results }: Outcome,
+): boolean {
+  const paths = pathsIn([seen, wanted], newIntern());
+  const copies = added.filter(({ kind }) => kind === "object");
+  const copyPaths = new Set(copies.map((copy) => paths.get(copy)));
+  const spread = new Set(
+    copies.flatMap((copy) => origins.get(copy)?.filter((node) => paths.get(node) === paths.get(copy)) ?? []),
+  );
+  return results.entries().some(([node, result]) => {
+    if (!hasDropped(node) || paths.get(node) === paths.get(result)) return false;
+    const isUnmarked = untraced.has(node) || !Object.isExtensible(node.object);
+    return isUnmarked ? copyPaths.has(paths.get(node)) : spread.has(node);
   });
 }
 

@@ -132,7 +132,7 @@ function newTwinTest(nodes: readonly JsonNode[]): (stored: JsonNode) => boolean 
 }
 
 /** Returns the values that match, or hold one that does. `nodes` has parents before their children. */
-function holdersOf(nodes: readonly JsonNode[], matches: (node: JsonNode) => boolean): Set<JsonNode> {
+export function holdersOf(nodes: readonly JsonNode[], matches: (node: JsonNode) => boolean): Set<JsonNode> {
   const found = new Set<JsonNode>();
   for (const node of nodes.toReversed()) {
     if (matches(node) || node.children.values().some((child) => found.has(child))) found.add(node);

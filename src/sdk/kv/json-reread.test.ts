@@ -161,3 +161,22 @@ test.each([0, 1])(
     );
   },
 );
+
+test("a refusal does not quote a dropped field that the parser rejects", async () => {
+  const variant = (value: unknown): unknown => {
+    const { n, extra } = value as Row & { extra?: string };
+    if (n === 2 && extra !== undefined) throw new Error(`unexpected ${extra}`);
+    return { n };
+  };
+  const refusal = await rejection(updated('{"n":1,"extra":"secret"}', () => ({ n: 2 }), variant));
+  expect(refusal).toThrow("read the update differently");
+  expect(refusal).not.toThrow("secret");
+});
+
+test("a parser may require a field that it drops", async () => {
+  const requiring = (value: unknown): unknown => {
+    if (!("extra" in (value as Row))) throw new Error("extra is required");
+    return stripping(value);
+  };
+  expect(await updated('{"n":1,"extra":"a"}', () => ({ n: 2 }), requiring)).toBe('{"n":2,"extra":"a"}');
+});

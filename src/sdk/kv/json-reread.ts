@@ -1,5 +1,5 @@
-/** Checks that no dropped field alters how an update is read, as one would that the parser renames. */
-import { hasDropped, pathsIn, toTree, type Intern, type JsonNode, type Revision } from "./json-tree.ts";
+/** Checks that the parser reads an update the same beside its dropped fields. A renamed field could undo it. */
+import { hasDropped, pathsIn, toTree, walk, type Intern, type JsonNode, type Revision } from "./json-tree.ts";
 import type { Merge } from "./json-update.ts";
 
 interface Reader {
@@ -22,21 +22,33 @@ export function checkReread(
   { json, results }: Merge,
   { reread, intern }: Reader,
 ): void {
-  const owners = [...results].filter(([node]) => hasDropped(node));
-  if (json === wanted.source || owners.length === 0) return;
-  const [expectedJson, actualJson] = [reread(wanted.source), reread(json)];
+  if (json === wanted.source || !walk(seen).some(hasDropped)) return;
+  const actualJson = readOrUndefined(json, reread);
+  if (actualJson === wanted.source) return;
+  const expectedJson = reread(wanted.source);
   if (actualJson === expectedJson) return;
 
   const paths = pathsIn([seen, wanted], intern);
-  const moved = owners.flatMap(([node, result]) => (paths.get(node) === paths.get(result) ? [] : result));
+  const moved = [...results].flatMap(([node, result]) =>
+    paths.get(node) === paths.get(result) ? [] : result,
+  );
   const [merged, expected, actual] = [json, expectedJson, actualJson].map((one) =>
-    toTree(undefined, one, intern),
+    one === undefined ? undefined : toTree(undefined, one, intern),
   );
   if (differs({ wanted, merged, expected, actual }, new Set(moved))) {
     throw new Error(
       "the parser would read the update differently beside the fields that it drops: " +
-        "let it keep them, or delete them from its argument",
+        "let it ignore them, or delete them from its argument",
     );
+  }
+}
+
+function readOrUndefined(json: string, reread: Reader["reread"]): string | undefined {
+  try {
+    return reread(json);
+  } catch {
+    // The parser's message may quote a dropped field, which may be a secret.
+    return undefined;
   }
 }
 

@@ -38,7 +38,7 @@ test.each<[string, string, (list: Row[]) => Row[]]>([
   ["keeps a copy of one of two equal ones", `${a},{"id":1,"n":1}`, (list) => copyAll(list).slice(0, 1)],
 ])("an update of elements with dropped fields is refused if it %s", async (_, list, change) => {
   expect(await rejection(updated(`{"list":[${list}]}`, withList(change), stripping))).toThrow(
-    "could be that of another",
+    "replaces or removes another",
   );
 });
 
@@ -84,5 +84,18 @@ test.each([
   ["dropped fields", `{"owner":${b},"next":${a}}`],
   ["digits that round alike", '{"owner":{"id":1234567890123456789},"next":{"id":1234567890123456788}}'],
 ])("a spread cannot replace another object if both have %s", async (_, stored) => {
-  expect(await rejection(updated(stored, promoting, stripping))).toThrow("could be that of another");
+  expect(await rejection(updated(stored, promoting, stripping))).toThrow("replaces or removes another");
+});
+
+test("equal elements may all be copied if they keep their indexes", async () => {
+  const list = '{"n":1,"extra":"a"},{"n":1,"extra":"b"}';
+  const change = withList((rows) => [...copyAll(rows), { n: 2 }]);
+  expect(await updated(`{"list":[${list}]}`, change, stripping)).toBe(`{"list":[${list},{"n":2}]}`);
+});
+
+test("a changed spread without dropped fields may move among copies", async () => {
+  const change = withList((list) => changeFirst(list).toReversed());
+  expect(await updated(`{"list":[{"id":1,"n":1},${b}]}`, change, stripping)).toBe(
+    `{"list":[${b},{"id":1,"n":9}]}`,
+  );
 });

@@ -1,7 +1,7 @@
 /**
- * Refuses a spread that only its mark tells from that of another object which the change has replaced or removed.
+ * Refuses a spread that has several possible origins among the objects that the change has replaced or removed.
  *
- * A deep comparison could have selected the other one in the run without marks, and the results could still be equal.
+ * In the run without marks, a deep comparison could have selected another origin and given the same result.
  */
 import { countBy, pathsIn, walk, type Intern, type JsonNode } from "./json-tree.ts";
 import type { Merge, Versions } from "./json-update.ts";
@@ -46,7 +46,9 @@ export function checkSpreads(
   const lists = parents.filter(({ kind }) => kind === "list").map(({ replaced }) => withoutCopies(replaced));
 
   if ([displaced, ...lists].some(isAmbiguous)) {
-    throw new Error("a spread could be that of another changed or removed object: change objects in place");
+    throw new Error(
+      "the change spreads an object and replaces or removes another: change them in place, without a spread",
+    );
   }
 }
 
@@ -58,13 +60,16 @@ function isAmbiguous(candidates: readonly Replaced[]): boolean {
   );
 }
 
-/** Leaves out the elements with an unchanged copy and with fields of their own, unless a changed spread has moved. */
+/** Leaves out the unique elements that have an unchanged copy, unless a changed owner has moved. */
 function withoutCopies(elements: readonly Replaced[]): readonly Replaced[] {
+  if (elements.every(({ node, result, keepsIndex }) => keepsIndex && result?.text === node.text)) return [];
   const counts = countBy(
     elements.flatMap(({ node, result }) => (result ? [node.text, result.text] : node.text)),
   );
   const changed = elements.filter(
     ({ node, result }) => result?.text !== node.text || counts.get(node.text) !== 2,
   );
-  return changed.some(({ isSpread, keepsIndex }) => isSpread && !keepsIndex) ? elements : changed;
+  return changed.some(({ isOwner, isSpread, keepsIndex }) => isOwner && isSpread && !keepsIndex)
+    ? elements
+    : changed;
 }

@@ -69,8 +69,18 @@ test("a change with a spread returns the values of its last run", async () => {
   expect(value).toEqual({ owner: { n: 13 } });
 });
 
-test("a change with a spread is refused if a new value differs only in the run with marks", async () => {
+test("a change with a spread stores the values that it computes without marks", async () => {
   const change = withList((list) => list.map((row) => ({ ...row, id: isFirst(row) ? 10 : 20 })));
+  expect(await updated('{"list":[{"n":1,"extra":"a"}]}', change, stripping)).toBe(
+    '{"list":[{"n":1,"extra":"a","id":10}]}',
+  );
+});
+
+test("a change is refused if a deep comparison exchanges a spread and a new object", async () => {
+  const change = withList(([row]) => {
+    const both = [{ ...row, n: 7 }, { n: 8 }];
+    return isFirst(row!) ? both : both.toReversed();
+  });
   expect(await rejection(updated('{"list":[{"n":1,"extra":"a"}]}', change, stripping))).toThrow(
     "different results",
   );
@@ -95,7 +105,7 @@ test("one of two equal elements may be spread while the other is passed on", asy
 });
 
 test.each<[string, (list: Row[]) => Row[], string]>([
-  ["alone remains", (list) => [{ ...firstOrLast(list), n: 3 }], "could be that of another"],
+  ["alone remains", (list) => [{ ...firstOrLast(list), n: 3 }], "replaces or removes another"],
   [
     "moves to the end",
     (list) => [...list.filter((row) => row !== firstOrLast(list)), { ...firstOrLast(list), n: 3 }],
@@ -214,4 +224,31 @@ test("the removal of an element that shares a value with the document runs once"
     '{"n":1,"list":[]}',
   );
   expect(change).toHaveBeenCalledTimes(1);
+});
+
+const archiving =
+  (replace: (row: Row) => Row): Change =>
+  ({ list }) => ({ list: list.map(replace), log: [{ before: list[0] }] });
+const freezing = (value: unknown): unknown => ({
+  list: (stripping(value) as Document).list.map((row) => Object.freeze(row)),
+});
+
+test.each([stripping, freezing])(
+  "an element cannot move to a log while its spread takes its place",
+  async (parser) => {
+    const change = archiving((row) => ({ ...row, n: 5 }));
+    expect(await rejection(updated('{"list":[{"id":1,"extra":"a"}]}', change, parser))).toThrow(
+      "fields that the parser drops",
+    );
+  },
+);
+
+test("an element takes its fields to a log while a new one takes its place", async () => {
+  expect(
+    await updated(
+      '{"list":[{"id":1,"extra":"a"}]}',
+      archiving(() => ({ id: 2 })),
+      stripping,
+    ),
+  ).toBe('{"list":[{"id":2}],"log":[{"before":{"id":1,"extra":"a"}}]}');
 });

@@ -29,26 +29,24 @@ export function checkTrace(trace: Trace): void {
   }
 }
 
-/** Allows new strings and numbers to differ if they also vary without marks, such as the time. */
+/** Allows strings and numbers to differ if each run makes its own, such as the time. */
 function hasSameValues({ marked, unmarked, markedResult, firstResult }: Trace): boolean {
-  const textsOf = ({ seen }: Run): Set<string> => new Set(walk(seen).map(({ text }) => text));
-  const known = textsOf(marked)
-    .intersection(textsOf(unmarked))
+  const textsOf = (root: JsonNode): Set<string> => new Set(walk(root).map(({ text }) => text));
+  const known = textsOf(marked.seen)
+    .intersection(textsOf(unmarked.seen))
+    .union(textsOf(firstResult).intersection(textsOf(marked.wanted)))
     .union(new Set(["true", "false", "null"]));
-  const agree = (one: JsonNode | undefined, other: JsonNode, first: JsonNode | undefined): boolean => {
+  const agree = (one: JsonNode | undefined, other: JsonNode): boolean => {
     if (one?.kind !== other.kind || one.children.size !== other.children.size) return false;
     if (one.text === other.text) return true;
-    if (one.text === first?.text) return false;
     if (other.kind === "scalar") return !known.has(other.text);
     // A name that only one result has is new too, such as a random ID.
     const renamed = one.children.entries().filter(([name]) => !other.children.has(name));
     return other.children
       .entries()
-      .every(([name, child]) =>
-        agree(one.children.get(name) ?? renamed.next().value?.[1], child, first?.children.get(name)),
-      );
+      .every(([name, child]) => agree(one.children.get(name) ?? renamed.next().value?.[1], child));
   };
-  return agree(marked.wanted, markedResult, firstResult);
+  return agree(marked.wanted, markedResult);
 }
 
 /** Skips the values under names that only one run has, such as a random ID. */

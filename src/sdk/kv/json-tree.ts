@@ -12,7 +12,7 @@ export interface JsonNode {
   readonly children: ReadonlyMap<string, JsonNode>;
   /** The stored value that the parser made this one from. */
   stored?: JsonNode;
-  /** The stored fields that the parser dropped; "unknown" for an element whose stored one is uncertain. */
+  /** The stored fields that the parser dropped; "unknown" if it has converted or filtered them away. */
   dropped?: readonly (readonly [string, JsonNode])[] | "unknown";
 }
 
@@ -24,6 +24,16 @@ export interface Revision {
 
 export function hasDropped({ dropped = [] }: JsonNode): boolean {
   return dropped === "unknown" || dropped.length > 0;
+}
+
+/** Tests whether only the whole stored value has the hidden parts, so that this one must not change. */
+export function isConverted({ dropped, stored }: JsonNode): boolean {
+  return dropped === "unknown" && stored !== undefined;
+}
+
+/** JSON omits the entries of these. */
+export function isCollection(value: unknown): value is Map<unknown, unknown> | Set<unknown> {
+  return value instanceof Map || value instanceof Set;
 }
 
 /** Replaces each distinct text by a short name, so that a nested value is not copied at each level. */
@@ -45,6 +55,11 @@ const keepDigits = (_: string, value: unknown, context?: { source?: string }): u
 /** Removes the white space of valid JSON, and keeps the digits of its numbers. */
 export function compact(json: string): string {
   return JSON.stringify(JSON.parse(json, keepDigits));
+}
+
+/** Accepts a parser's result that cannot be stored as it is. */
+export function jsonOf(value: unknown): string {
+  return JSON.stringify(value ?? null, (_, one: unknown) => (typeof one === "bigint" ? String(one) : one));
 }
 
 /** Only trees of one `intern` are comparable. */

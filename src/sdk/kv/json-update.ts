@@ -5,10 +5,18 @@
  * Such a part follows its owner: the key, the same JavaScript object, its only spread, or an equal copy. Any other
  * object is new, so it gets no dropped field, and an update that may lose one this way fails.
  */
-import { mayLoseDigits, mayLoseFields, type Outcome } from "./json-losses.ts";
-import { secondReferences, soleOrigins, type OriginMap } from "./json-origins.ts";
+import {
+  hasLostConverted,
+  mayLoseDigits,
+  mayLoseFields,
+  type Outcome,
+  type TracedRevision,
+} from "./json-losses.ts";
+import { holdersOf, secondReferences, soleOrigins } from "./json-origins.ts";
 import {
   hasDropped,
+  isCollection,
+  isConverted,
   isConvertedNumber,
   isRounded,
   joinJson,
@@ -17,27 +25,31 @@ import {
   type Revision,
 } from "./json-tree.ts";
 
-export interface Versions {
+/** `seen` is the parser's result, linked to `stored`. `wanted` is the caller's. */
+export interface Versions extends TracedRevision {
   readonly stored: JsonNode;
-  /** The parser's result, linked to `stored`. */
-  readonly seen: JsonNode;
-  /** The caller's result. */
-  readonly wanted: JsonNode;
-  readonly origins: OriginMap;
   /** Maps the only spread of an owner's neighbor to that neighbor. */
   readonly successors: ReadonlyMap<JsonNode, JsonNode>;
-  /** The seen objects whose spreads `origins` omits. */
-  readonly untraced: ReadonlySet<JsonNode>;
 }
 
-export interface Merge extends Outcome {
+export interface Merge extends Pick<Outcome, "results"> {
   readonly json: string;
 }
 
-function refuse(): never {
-  throw new Error(
-    "the update may lose fields that the parser drops: change their object in place, and add new ones in another update",
-  );
+const refusals = {
+  fields:
+    "the update may lose fields that the parser drops: change their object in place, unfrozen, " +
+    "and add new ones in another update",
+  digits:
+    "the update may lose the digits of large numbers: change their object in place, " +
+    "and neither copy them nor let the parser rename them",
+  converted:
+    "the update changes a value of which the parser converts or filters away a part: let the parser keep it",
+  collection: "a Map or a Set has no JSON form: return an object or an array",
+};
+
+function refuse(cause: keyof typeof refusals): never {
+  throw new Error(refusals[cause]);
 }
 
 /** Adds those parts to `wanted`. Throws if their owner is uncertain. */
@@ -55,12 +67,13 @@ export function keepUnseen(roots: Versions): Merge {
     const isRoot = wanted === roots.wanted;
     const own = originOf(wanted, place);
     if (own === undefined && place?.kind === wanted.kind && isContested(wanted, place)) {
-      refuse();
+      refuse("fields");
     }
     const seen =
       own ?? (place?.kind === wanted.kind && (isRoot || !survivors.has(place)) ? place : undefined);
     const isEqual = seen?.text === wanted.text;
     if (wanted.kind === "scalar") return renderScalar(wanted, isEqual ? seen : undefined);
+    if (seen?.stored !== undefined && losesEntries(wanted)) refuse("collection");
 
     const isCertain = own !== undefined || (isOwned && (isRoot || isEqual || wanted.kind === "list"));
     if (seen === undefined) added.push(wanted);
@@ -69,10 +82,16 @@ export function keepUnseen(roots: Versions): Merge {
     return renderChildren(wanted, seen, isCertain);
   };
 
+  const keepWhole = (seen: JsonNode, stored: JsonNode): string => {
+    for (const node of walk(seen)) kept.add(node);
+    return stored.source;
+  };
+
   const renderScalar = (wanted: JsonNode, equal: JsonNode | undefined): string => {
     // Only `JSON.rawJSON` gives a wanted number such digits.
     if (isRounded(wanted)) return wanted.source;
     const stored = equal?.stored;
+    if (equal && stored && isConverted(equal)) return keepWhole(equal, stored);
     if (equal && stored && (stored.text === wanted.source || isConvertedNumber(equal))) return stored.source;
     added.push(wanted);
     return wanted.source;
@@ -80,16 +99,11 @@ export function keepUnseen(roots: Versions): Merge {
 
   const renderChildren = (wanted: JsonNode, seen: JsonNode | undefined, isCertain: boolean): string => {
     if (isCertain && seen?.stored !== undefined && isOpaque(seen) && seen.text === wanted.text) {
-      for (const node of walk(seen)) kept.add(node);
-      return seen.stored.source;
+      return keepWhole(seen, seen.stored);
     }
     const dropped = seen !== undefined && hasDropped(seen) ? seen.dropped : undefined;
-    if (dropped === "unknown") {
-      throw new Error(
-        "the parser drops fields or digits of elements that it also converts: leave them unconverted",
-      );
-    }
-    if (dropped !== undefined && !isCertain) refuse();
+    if (dropped === "unknown") refuse("converted");
+    if (dropped !== undefined && !isCertain) refuse("fields");
 
     if (seen !== undefined) results.set(seen, wanted);
     const places = seen?.kind === "list" ? matchEqual({ seen, wanted }, survivors) : seen?.children;
@@ -100,15 +114,12 @@ export function keepUnseen(roots: Versions): Merge {
     return joinJson(wanted.kind, inStoredOrder(entries, seen?.stored));
   };
 
-  if (isRootSpread && hasDropped(roots.seen)) refuse();
+  if (isRootSpread && hasDropped(roots.seen)) refuse("fields");
   const json = render(roots.wanted, roots.seen, true);
-  if (mayLoseFields(roots, roots.untraced, outcome)) refuse();
-  if (mayLoseDigits(roots.stored, roots.seen, outcome)) {
-    throw new Error(
-      "the update may lose the digits of large numbers: change their object in place, or write them with JSON.rawJSON",
-    );
-  }
-  return { ...outcome, json };
+  if (hasLostConverted(roots.seen, outcome)) refuse("converted");
+  if (mayLoseFields(roots, outcome)) refuse("fields");
+  if (mayLoseDigits(roots.stored, roots.seen, outcome)) refuse("digits");
+  return { json, results };
 }
 
 interface Identities {
@@ -122,6 +133,7 @@ interface Identities {
 function identify({ seen, wanted, origins, successors }: Versions): Identities {
   const byObject = Map.groupBy(walk(seen), ({ object }) => object);
   const references = secondReferences(seen, wanted);
+  const holders = holdersOf(walk(seen), hasDropped);
   const spreadFrom = soleOrigins(origins);
   const sameObject = (node: JsonNode): JsonNode | undefined => {
     const found = node.object && byObject.get(node.object);
@@ -131,10 +143,15 @@ function identify({ seen, wanted, origins, successors }: Versions): Identities {
   const originOf: Identities["originOf"] = (node, place) => {
     const origin = sameObject(node) ?? successors.get(node);
     // A second reference neither copies dropped fields nor overwrites them.
-    const isCopy = references.has(node) && [origin, place].some((one) => one && walk(one).some(hasDropped));
+    const isCopy = references.has(node) && [origin, place].some((one) => one && holders.has(one));
     return isCopy ? undefined : origin;
   };
   return { originOf, survivors: new Set(walk(wanted).map(sameObject)), isRootSpread: spreadFrom.has(wanted) };
+}
+
+/** Tests whether a value is a Map or a Set without `toJSON`. */
+function losesEntries({ object, children }: JsonNode): boolean {
+  return isCollection(object) && children.size === 0;
 }
 
 function inStoredOrder(
@@ -145,12 +162,11 @@ function inStoredOrder(
   return [...names].filter((name) => entries.has(name)).map((name) => [name, entries.get(name) ?? ""]);
 }
 
-/** Reports whether a list has all stored elements, but cannot tell which is which. */
-function isOpaque({ children, stored }: JsonNode): boolean {
-  return (
-    children.size === stored?.children.size &&
-    [...children.values()].some(({ dropped }) => dropped === "unknown")
-  );
+/** Reports whether a value is converted, or is a list that has all stored elements but cannot tell which is which. */
+function isOpaque(node: JsonNode): boolean {
+  const { children, stored } = node;
+  const isUnlinked = (one: JsonNode): boolean => one.dropped === "unknown" && one.stored === undefined;
+  return isConverted(node) || (children.size === stored?.children.size && children.values().some(isUnlinked));
 }
 
 /** Matches equal elements in their order, unless they differ in the store and their number has changed. */
