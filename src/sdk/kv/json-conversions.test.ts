@@ -44,7 +44,7 @@ test.each<[string, (part: never) => unknown, [stored: string, wanted: unknown]]>
   ["indexes whole elements", byId, ['[{"id":1},{"id":2}]', { k3: { id: 3 } }]],
   ["replaces an empty list", (part: unknown[] | number) => (part === 2 ? 2 : null), ["[]", 2]],
   ["omits duplicates", (part: number[]) => [...new Set(part)], ["[1,2,1]", [2]]],
-  ["omits nulls", (part: unknown[]) => part.filter(Boolean), ["[1,null]", [1, 2]]],
+  ["omits blanks", (part: unknown[]) => part.filter(Boolean), ['[1,null,""]', [1, 2]]],
   ["makes a Map of all entries", toMap, ['{"a":1,"b":2}', { b: 2 }]],
 ])("a value changes freely if the parser %s", async (_, convert, [part, wanted]) => {
   expect(
@@ -112,4 +112,15 @@ test("a section that the parser copies in its argument gives the copy no dropped
   const parser = (value: unknown): unknown =>
     stripping(Object.assign(value as Holder, { copy: (value as Holder).part }));
   expect(await updated(holding(row), setN, parser)).toBe(`{"n":2,"part":${row},"copy":{"id":1}}`);
+});
+
+test("the entries of a Map with toJSON keep their dropped fields", async () => {
+  const listing = (part: object): unknown => {
+    const map = toMap(part) as Map<string, Row>;
+    return Object.assign(map, { toJSON: () => Object.fromEntries(map) });
+  };
+  const change = setPart((part: Map<string, Row>) => part.set("b", { id: 2 }));
+  expect(await updated(holding(`{"a":${row}}`), change, converting(listing))).toBe(
+    holding(`{"a":${row},"b":{"id":2}}`),
+  );
 });

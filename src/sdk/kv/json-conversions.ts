@@ -11,6 +11,8 @@ import {
   type JsonNode,
 } from "./json-tree.ts";
 
+const blanks = new Set(["null", '""']);
+
 /** Tests whether `seen`, which has another type than `stored`, neither wraps it nor shows each of its values. */
 export function hidesByType(seen: JsonNode, stored: JsonNode, intern: Intern): boolean {
   if (seen.kind === "scalar") return true;
@@ -23,7 +25,7 @@ export function hidesByType(seen: JsonNode, stored: JsonNode, intern: Intern): b
   );
 }
 
-/** Tests whether a list lacks stored elements, or shows a scalar for one. Nulls and duplicates do not count. */
+/** Tests whether a list lacks stored elements, or shows a scalar for one. Blanks and duplicates do not count. */
 export function hidesElements(
   stored: JsonNode,
   { left, unmatched }: Record<"left" | "unmatched", readonly JsonNode[]>,
@@ -31,7 +33,7 @@ export function hidesElements(
   const isLeft = new Set(left);
   const shown = new Set(stored.children.values().flatMap((node) => (isLeft.has(node) ? [] : [node.source])));
   const distinct = new Map(left.map((node) => [node.source, node]));
-  const missing = [...distinct.values()].filter(({ source }) => source !== "null" && !shown.has(source));
+  const missing = [...distinct.values()].filter(({ source }) => !blanks.has(source) && !shown.has(source));
   const countNested = (nodes: readonly JsonNode[]): number =>
     nodes.filter(({ kind }) => kind !== "scalar").length;
   return missing.length > unmatched.length || countNested(missing) > countNested(unmatched);

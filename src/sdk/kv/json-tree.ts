@@ -31,9 +31,9 @@ export function isConverted({ dropped, stored }: JsonNode): boolean {
   return dropped === "unknown" && stored !== undefined;
 }
 
-/** JSON omits the entries of these. */
+/** Tests whether a value is a Map or a Set whose entries JSON omits. */
 export function isCollection(value: unknown): value is Map<unknown, unknown> | Set<unknown> {
-  return value instanceof Map || value instanceof Set;
+  return (value instanceof Map || value instanceof Set) && !("toJSON" in value);
 }
 
 /** Replaces each distinct text by a short name, so that a nested value is not copied at each level. */

@@ -73,7 +73,6 @@ export function keepUnseen(roots: Versions): Merge {
       own ?? (place?.kind === wanted.kind && (isRoot || !survivors.has(place)) ? place : undefined);
     const isEqual = seen?.text === wanted.text;
     if (wanted.kind === "scalar") return renderScalar(wanted, isEqual ? seen : undefined);
-    if (seen?.stored !== undefined && losesEntries(wanted)) refuse("collection");
 
     const isCertain = own !== undefined || (isOwned && (isRoot || isEqual || wanted.kind === "list"));
     if (seen === undefined) added.push(wanted);
@@ -98,8 +97,9 @@ export function keepUnseen(roots: Versions): Merge {
   };
 
   const renderChildren = (wanted: JsonNode, seen: JsonNode | undefined, isCertain: boolean): string => {
-    if (isCertain && seen?.stored !== undefined && isOpaque(seen) && seen.text === wanted.text) {
-      return keepWhole(seen, seen.stored);
+    if (seen?.stored !== undefined) {
+      if (isCollection(wanted.object)) refuse("collection");
+      if (isCertain && isOpaque(seen) && seen.text === wanted.text) return keepWhole(seen, seen.stored);
     }
     const dropped = seen !== undefined && hasDropped(seen) ? seen.dropped : undefined;
     if (dropped === "unknown") refuse("converted");
@@ -147,11 +147,6 @@ function identify({ seen, wanted, origins, successors }: Versions): Identities {
     return isCopy ? undefined : origin;
   };
   return { originOf, survivors: new Set(walk(wanted).map(sameObject)), isRootSpread: spreadFrom.has(wanted) };
-}
-
-/** Tests whether a value is a Map or a Set without `toJSON`. */
-function losesEntries({ object, children }: JsonNode): boolean {
-  return isCollection(object) && children.size === 0;
 }
 
 function inStoredOrder(
