@@ -281,7 +281,7 @@ test("a list whose elements the parser converts entirely stays as it is, or the 
         negated,
       ),
     ),
-  ).toThrow("converts or filters");
+  ).toThrow("converts and strips");
 });
 
 test("elements keep their own fields if the parser sorts them among nulls", async () => {
@@ -315,7 +315,7 @@ test("elements that differ only in nested lists keep their fields, unless the pa
         listParser((list) => list.toReversed()),
       ),
     ),
-  ).toThrow("converts or filters");
+  ).toThrow("converts and strips");
 });
 
 test("elements that differ only in nested lists change beside a default, but not after a sort by a renamed field", async () => {
@@ -325,7 +325,7 @@ test("elements that differ only in nested lists change beside a default, but not
   ).toBe('{"list":[{"list":[1],"extra":"b","n":5}]}');
   const sorting = listParser((list) => list.map(({ id = 0, n = 0 }) => ({ n, key: id })).toReversed());
   const stored = '{"list":[{"id":1,"n":0,"extra":"a"},{"id":2,"n":0,"extra":"b"}]}';
-  expect(await rejection(updated(stored, change, sorting))).toThrow("converts or filters");
+  expect(await rejection(updated(stored, change, sorting))).toThrow("converts and strips");
 });
 
 test.each<[string, (members: Members) => unknown]>([
@@ -385,7 +385,7 @@ test.each<[string, (id: unknown) => unknown]>([
   const [stored, parser] = [`{"list":[{"id":${id}}]`, listParser((list) => list.map(converted))];
   expect(await updated(`${stored}}`, setN, parser)).toBe(`${stored},"n":2}`);
   const change = withList((list) => [...list, { id: 1 }]);
-  expect(await rejection(updated(`${stored}}`, change, parser))).toThrow("converts or filters");
+  expect(await rejection(updated(`${stored}}`, change, parser))).toThrow("converts and strips");
 });
 
 test("a long number that the parser replaces is stored as replaced", async () => {
@@ -432,7 +432,7 @@ test("an element that the parser puts in the place of another gets nothing of it
   const replacing = listParser(() => [{ id: 9, n: 1 }]);
   const change = withList((list) => list.map((row) => Object.assign(row, { n: 3 })));
   expect(await rejection(updated('{"list":[{"id":1,"n":1,"extra":"a"}]}', change, replacing))).toThrow(
-    "converts or filters",
+    "converts and strips",
   );
 });
 

@@ -1,4 +1,5 @@
 import type { KvCodec, Parser } from "./types.ts";
+import { dropsWhileRestructuring } from "./json-conversions.ts";
 import { linkToStored } from "./json-links.ts";
 import { findNeighbors, findOwners, Origins, successorsOf } from "./json-origins.ts";
 import { checkReread } from "./json-reread.ts";
@@ -6,7 +7,7 @@ import { checkSpreads } from "./json-spreads.ts";
 import { checkTrace } from "./json-trace.ts";
 import {
   compact,
-  jsonOf,
+  isCollection,
   newIntern,
   toTree,
   withObjectsOf,
@@ -18,6 +19,9 @@ import { keepUnseen, type Versions } from "./json-update.ts";
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 const strictDecoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
+
+const restructuredRefusal =
+  "the parser drops values of a list or an object that it restructures: let it keep them, or restructure in the change";
 
 /** Rejects invalid UTF-8, which an update would otherwise corrupt. */
 export const textCodec: KvCodec<string> = {
@@ -40,6 +44,8 @@ export const bytesCodec: KvCodec<Uint8Array> = {
   },
   decode: (bytes) => bytes,
 };
+
+type Parse<T> = (value: unknown) => T;
 
 /** A stored value that an update may change, also in place. */
 interface Edit<T> {
@@ -74,70 +80,14 @@ export interface LossyCodec<T> extends KvCodec<T> {
 
 export function jsonCodec<T>(parser: Parser<T> = (value) => value as T): LossyCodec<T> {
   const parse = (value: unknown): T => (typeof parser === "function" ? parser(value) : parser.parse(value));
-  const reread = (text: string): string => jsonOf(parse(parseJson(text)));
-
-  const editTrees = (bytes: Uint8Array, text: string): Edit<T> => {
-    const { value, stored, seen, owners, intern } = readDocument(text, parse);
-    const encode = (changed: T): Uint8Array => {
-      const wanted = toTree(changed, jsonOf(changed), intern);
-      const versions: Versions = {
-        stored,
-        seen,
-        wanted,
-        origins: new Map(),
-        successors: new Map(),
-        untraced: owners,
-      };
-      const merge = keepUnseen(versions);
-      checkReread(versions, merge, { reread, intern });
-      return rewrite(bytes, merge.json);
-    };
-    return {
-      value,
-      encode,
-      trace: owners.size === 0 ? undefined : (first) => traceTrees(bytes, text, first),
-    };
-  };
-
-  const traceTrees = (bytes: Uint8Array, text: string, first: T): TracedEdit<T> => {
-    const { value: marked, stored, seen, owners, intern } = readDocument(text, parse);
-    const firstResult = toTree(undefined, jsonOf(first), intern);
-    const unmarked = parse(parseJson(text));
-    const unmarkedSeen = toTree(unmarked, jsonOf(unmarked), intern);
-    const [marks, neighborMarks] = [new Origins(owners), new Origins(findNeighbors(seen, owners))];
-
-    const encode = (changed: T, traced: T): Uint8Array => {
-      // Marks can affect the values of a traced run, so it contributes only its objects.
-      const wanted = toTree(traced, jsonOf(changed), intern);
-      const origins = marks.find(wanted);
-      const successors = successorsOf(neighborMarks.find(wanted), [seen, wanted], intern);
-      for (const node of origins.keys()) successors.delete(node);
-      checkTrace({
-        marked: { seen, wanted },
-        unmarked: { seen: unmarkedSeen, wanted: withObjectsOf(changed, wanted) },
-        markedResult: toTree(undefined, jsonOf(traced), intern),
-        firstResult,
-      });
-      const versions: Versions = { stored, seen, wanted, origins, successors, untraced: new Set() };
-      const merge = keepUnseen(versions);
-      checkSpreads(versions, merge, { owners, intern });
-      checkReread(versions, merge, { reread, intern });
-      return rewrite(bytes, merge.json);
-    };
-    const end = (): void => {
-      marks.unmark();
-      neighborMarks.unmark();
-    };
-    return { marked, unmarked, encode, end };
-  };
 
   return {
     edit: (bytes) => {
       const text = decoder.decode(bytes);
       const value = parse(parseJson(text));
       const json = jsonOf(value);
-      if (json !== text && json !== compact(text)) return editTrees(bytes, text);
-      return { value, encode: (changed) => rewrite(bytes, jsonOf(changed)) };
+      if (json !== text && json !== compact(text)) return editTrees(bytes, parse);
+      return { value, encode: (changed) => rewrite(bytes, jsonOfResult(changed)) };
     },
     encode: (value) => {
       const text = JSON.stringify(value) as string | undefined;
@@ -148,7 +98,69 @@ export function jsonCodec<T>(parser: Parser<T> = (value) => value as T): LossyCo
   };
 }
 
-function readDocument<T>(text: string, parse: (value: unknown) => T): ParsedDocument<T> {
+function editTrees<T>(bytes: Uint8Array, parse: Parse<T>): Edit<T> {
+  const { value, stored, seen, owners, intern } = readDocument(decoder.decode(bytes), parse);
+  const isRestructured = dropsWhileRestructuring(seen, stored);
+  const encode = (changed: T): Uint8Array => {
+    const wanted = toTree(changed, jsonOfResult(changed), intern);
+    if (isRestructured) throw new Error(restructuredRefusal);
+    const versions: Versions = {
+      stored,
+      seen,
+      wanted,
+      origins: new Map(),
+      successors: new Map(),
+      untraced: owners,
+    };
+    const merge = keepUnseen(versions);
+    checkReread(versions, merge, { reread: rereadBy(parse), intern });
+    return rewrite(bytes, merge.json);
+  };
+  return {
+    value,
+    encode,
+    trace: owners.size === 0 || isRestructured ? undefined : (first) => traceTrees(bytes, parse, first),
+  };
+}
+
+function traceTrees<T>(bytes: Uint8Array, parse: Parse<T>, first: T): TracedEdit<T> {
+  const text = decoder.decode(bytes);
+  const { value: marked, stored, seen, owners, intern } = readDocument(text, parse);
+  const firstResult = toTree(undefined, jsonOf(first), intern);
+  const unmarked = parse(parseJson(text));
+  const unmarkedSeen = toTree(unmarked, jsonOf(unmarked), intern);
+  const [marks, neighborMarks] = [new Origins(owners), new Origins(findNeighbors(seen, owners))];
+
+  const encode = (changed: T, traced: T): Uint8Array => {
+    // Marks can affect the values of a traced run, so it contributes only its objects.
+    const wanted = toTree(traced, jsonOfResult(changed), intern);
+    const origins = marks.find(wanted);
+    const successors = successorsOf(neighborMarks.find(wanted), [seen, wanted], intern);
+    for (const node of origins.keys()) successors.delete(node);
+    checkTrace({
+      marked: { seen, wanted },
+      unmarked: { seen: unmarkedSeen, wanted: withObjectsOf(changed, wanted) },
+      markedResult: toTree(undefined, jsonOf(traced), intern),
+      firstResult,
+    });
+    const versions: Versions = { stored, seen, wanted, origins, successors, untraced: new Set() };
+    const merge = keepUnseen(versions);
+    checkSpreads(versions, merge, { owners, intern });
+    checkReread(versions, merge, { reread: rereadBy(parse), intern });
+    return rewrite(bytes, merge.json);
+  };
+  const end = (): void => {
+    marks.unmark();
+    neighborMarks.unmark();
+  };
+  return { marked, unmarked, encode, end };
+}
+
+function rereadBy(parse: Parse<unknown>): (text: string) => string {
+  return (text) => jsonOf(parse(parseJson(text)));
+}
+
+function readDocument<T>(text: string, parse: Parse<T>): ParsedDocument<T> {
   const [parsed, intern] = [parseJson(text), newIntern()];
   // Each tree is built before the next step can change its objects.
   const stored = toTree(parsed, text, intern);
@@ -162,6 +174,19 @@ function readDocument<T>(text: string, parse: (value: unknown) => T): ParsedDocu
 function rewrite(stored: Uint8Array, text: string): Uint8Array {
   strictDecoder.decode(stored);
   return encoder.encode(text);
+}
+
+/** Accepts a parser's result that cannot be stored as it is. */
+function jsonOf(value: unknown): string {
+  return JSON.stringify(value ?? null, (_, one: unknown) => (typeof one === "bigint" ? String(one) : one));
+}
+
+/** Throws for a Map or a Set, which would be stored as `{}`. */
+function jsonOfResult(value: unknown): string {
+  return JSON.stringify(value, (_, one: unknown) => {
+    if (isCollection(one)) throw new Error("a Map or a Set has no JSON form: return an object or an array");
+    return one;
+  });
 }
 
 function parseJson(text: string): unknown {

@@ -22,30 +22,69 @@ const byId = (part: Row[]): unknown =>
   Object.fromEntries(Object.values(part).map((one) => [`k${one.id}`, stripping(one)]));
 const toMap = (part: object): unknown => new Map(Object.entries(stripping(part) as object));
 
-test.each<[string, (part: never) => unknown, [stored: string, change: (part: never) => unknown]]>([
-  ["wraps an object in a list", wrap, [row, (part: Row[]) => [...part, { id: 2 }]]],
-  ["shows one field of an object", (part: Row) => part.id, [row, () => 2]],
-  ["shows null for an object", () => null, [row, () => ({ id: 2 })]],
-  ["indexes a list", byId, [`[${row}]`, (part: object) => ({ ...part, k2: { id: 2 } })]],
-  ["shows one field of each element", (part: Row[]) => part.map(({ id }) => id), [`[${row}]`, () => [1, 2]]],
-  ["filters a list", (part: Row[]) => part.filter(({ id }) => id === 2), ['[{"id":1},{"id":2}]', () => []]],
-  ["filters numbers", (part: number[]) => part.filter((one) => one > 1), ["[1,2]", () => undefined]],
+const withoutOne = converting((part: number[]) => part.filter((one) => one > 1));
+
+test.each<[string, (part: never) => unknown, string]>([
+  ["shows one field of an object", (part: Row) => part.id, row],
+  ["indexes a list", byId, `[${row}]`],
+  ["shows one field of each element", (part: Row[]) => part.map(({ id }) => id), `[${row}]`],
+  ["unwraps an envelope", (part: { items: unknown }) => part.items, '{"items":[1],"extra":"a"}'],
+  ["makes a Map", toMap, `{"k":${row}}`],
+])("an update is refused if the parser drops a value while it %s", async (_, convert, part) => {
+  expect(
+    await rejection(
+      updated(
+        holding(part),
+        setPart(() => 0),
+        converting(convert),
+      ),
+    ),
+  ).toThrow("that it restructures");
+});
+
+test.each<[string, (old: Row) => unknown]>([
+  ["copies", (old) => ({ ...old })],
+  ["nests", (old) => ({ inner: old })],
 ])(
-  "a value stays as it is stored, and cannot change, if the parser %s",
-  async (_, convert, [part, change]) => {
-    const parser = converting(convert);
-    expect(await updated(holding(part), setN, parser)).toBe(holding(part, 2));
-    expect(await rejection(updated(holding(part), setPart(change), parser))).toThrow("converts or filters");
+  "an update is refused if the parser %s a section in its argument and drops a field of it",
+  async (_, convert) => {
+    const parser = (value: unknown): unknown => {
+      const document = value as { old?: Row; part?: unknown };
+      if (document.old !== undefined) document.part = convert(document.old);
+      delete document.old;
+      return stripping(document);
+    };
+    expect(await rejection(updated(`{"n":1,"old":${row}}`, setN, parser))).toThrow("that it restructures");
   },
 );
 
+test("a parser may take one field of a section and delete the rest", async () => {
+  const parser = (value: unknown): unknown => {
+    const document = value as { old?: Row; part?: unknown };
+    document.part ??= document.old?.id;
+    delete document.old;
+    return document;
+  };
+  expect(await updated(`{"n":1,"old":${row}}`, setN, parser)).toBe(holding("1", 2));
+});
+
+test("an object that the parser wraps in a list keeps its dropped fields", async () => {
+  const change = setPart((part: Row[]) => [...part, { id: 2 }]);
+  expect(await updated(holding(row), change, converting(wrap))).toBe(holding(`[${row},{"id":2}]`));
+});
+
 test.each<[string, (part: never) => unknown, [stored: string, wanted: unknown]]>([
-  ["wraps a whole object", wrap, ['{"id":1,"n":1}', [{ id: 1 }, { id: 2 }]]],
+  ["computes a number from an object", (part: Row) => part.n! * 1_000, ['{"n":5}', 6_000]],
   ["indexes whole elements", byId, ['[{"id":1},{"id":2}]', { k3: { id: 3 } }]],
-  ["replaces an empty list", (part: unknown[] | number) => (part === 2 ? 2 : null), ["[]", 2]],
+  [
+    "makes an object of pairs",
+    (part: [string, number][]) => Object.fromEntries(part),
+    ['[["a",1],["b",null]]', { b: 2 }],
+  ],
   ["omits duplicates", (part: number[]) => [...new Set(part)], ["[1,2,1]", [2]]],
-  ["omits blanks", (part: unknown[]) => part.filter(Boolean), ['[1,null,""]', [1, 2]]],
-  ["makes a Map of all entries", toMap, ['{"a":1,"b":2}', { b: 2 }]],
+  ["omits empty values", (part: unknown[]) => part.filter(Boolean), ['[1,null,""]', [1, 2]]],
+  ["makes a Map of all entries", toMap, ['{"a":1234567890123456789,"b":{"id":2}}', {}]],
+  ["makes a Set", (part: number[]) => new Set(part), ["[1,1,2]", [1]]],
 ])("a value changes freely if the parser %s", async (_, convert, [part, wanted]) => {
   expect(
     await updated(
@@ -54,6 +93,37 @@ test.each<[string, (part: never) => unknown, [stored: string, wanted: unknown]]>
       converting(convert),
     ),
   ).toBe(holding(JSON.stringify(wanted)));
+});
+
+test("a list that the parser filters stays as it is stored, also after a sort in its argument", async () => {
+  expect(await updated(holding("[2,1]"), setN, withoutOne)).toBe(holding("[2,1]", 2));
+  const sorting = (value: unknown): unknown =>
+    withoutOne(Object.assign(value as Holder, { part: (value as { part: number[] }).part.toReversed() }));
+  expect(await updated(holding("[2,1]"), setN, sorting)).toBe(holding("[2,1]", 2));
+});
+
+test.each<[string, Change]>([
+  ["is extended", setPart((part: number[]) => [...part, 3])],
+  ["is changed in place", setPart((part: number[]) => part.fill(3))],
+  ["is replaced by an equal one", setPart(() => [2])],
+  ["is removed", ({ n }) => ({ n })],
+  ["is moved and replaced", (value) => ({ n: 1, part: [], other: (value as unknown as Holder).part })],
+])("an update is refused if a list that the parser filters %s", async (_, change) => {
+  expect(await rejection(updated(holding("[1,2]"), change, withoutOne))).toThrow("that the parser filters");
+});
+
+test("a new element gets no hidden part of the element that it is spread from", async () => {
+  const parser = (value: unknown): unknown => ({
+    list: (stripping(value) as { list: (Holder & { login: Row })[] }).list.map((one) => ({
+      ...one,
+      ...(withoutOne(one) as Holder),
+    })),
+  });
+  const stored = `{"n":1,"part":[1,2],"login":${row}}`;
+  const change: Change = ({ list }) => ({ list: [...list, { ...list[0], n: 2 }] });
+  expect(await updated(`{"list":[${stored}]}`, change, parser)).toBe(
+    `{"list":[${stored},{"n":2,"part":[2],"login":{"id":1}}]}`,
+  );
 });
 
 test.each<[string, (value: { part: number[] }) => void]>([
@@ -72,30 +142,17 @@ test("a filtered list is deleted with its parent", async () => {
   expect(await updated(holding('{"list":[1,2]}'), ({ n }) => ({ n }), parser)).toBe('{"n":1}');
 });
 
-test("a document that the parser converts to a scalar cannot change", async () => {
-  expect(
-    await rejection(
-      updated(
-        row,
-        () => 2,
-        (value) => (value as Row).id,
-      ),
-    ),
-  ).toThrow("converts or filters");
-});
-
 test.each<[string, (part: never) => unknown, string]>([
   ["Map", toMap, '{"a":1}'],
-  ["Set", (part: number[]) => new Set(part), "[1]"],
+  ["empty Map", toMap, "{}"],
+  ["Set", (part: number[]) => new Set(part), "[]"],
 ])("an update that returns the parser's %s is refused", async (_, convert, part) => {
   expect(await rejection(updated(holding(part), setN, converting(convert)))).toThrow("has no JSON form");
 });
 
-test("an object cannot replace a Map whose values lack fields", async () => {
-  const change = setPart((part: Map<string, Row>) => Object.fromEntries(part));
-  expect(await rejection(updated(holding(`{"a":${row}}`), change, converting(toMap)))).toThrow(
-    "converts or filters",
-  );
+test("toJSON gets its key", async () => {
+  const parser = converting(() => ({ toJSON: (key: string) => ({ id: key.length }) }));
+  expect(await updated(holding(row), setN, parser)).toBe(holding('{"id":4,"extra":"a"}', 2));
 });
 
 test("a section that the parser renames in its argument keeps its dropped fields", async () => {
@@ -122,5 +179,21 @@ test("the entries of a Map with toJSON keep their dropped fields", async () => {
   const change = setPart((part: Map<string, Row>) => part.set("b", { id: 2 }));
   expect(await updated(holding(`{"a":${row}}`), change, converting(listing))).toBe(
     holding(`{"a":${row},"b":{"id":2}}`),
+  );
+});
+
+test("a filtered list stays in the spread of its element", async () => {
+  const parser = (value: unknown): unknown => ({ list: (value as { list: unknown[] }).list.map(withoutOne) });
+  const change: Change = ({ list }) => ({ list: list.map((one) => ({ ...one, n: 2 })) });
+  expect(await updated(`{"list":[${holding("[1,2]")}]}`, change, parser)).toBe(
+    `{"list":[${holding("[1,2]", 2)}]}`,
+  );
+});
+
+test("a filtered list cannot replace another list", async () => {
+  const parser = (value: unknown): unknown => ({ ...(value as Holder), ...(withoutOne(value) as Holder) });
+  const change: Change = (value) => ({ n: 1, list: (value as unknown as Holder).part });
+  expect(await rejection(updated('{"n":1,"part":[1,2],"list":[]}', change, parser))).toThrow(
+    "that the parser filters",
   );
 });

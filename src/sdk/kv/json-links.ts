@@ -5,10 +5,9 @@
  * which it has merely dropped fields or added defaults. Otherwise an element is linked if it is the same JavaScript
  * object, or if it agrees with exactly one stored element in every field that both have.
  */
-import { hidesByType, hidesElements, mayHide } from "./json-conversions.ts";
+import { countMissing, countReferences, mayHide } from "./json-conversions.ts";
 import {
   countBy,
-  hasDropped,
   isCollection,
   longNumberOf,
   pathsOf,
@@ -30,68 +29,66 @@ export function linkToStored(root: JsonNode, storedRoot: JsonNode, intern: Inter
   byObject.delete(undefined);
 
   const isStripped = newStripTest();
-  // The parser has deleted the parts that its argument no longer has.
   const remaining = countReferences(storedRoot.object);
-  const isIntact = ({ object, children }: JsonNode): boolean =>
-    children.size > 0 && remaining.has(object) && (!Array.isArray(object) || object.length === children.size);
 
-  const link = (seen: JsonNode, place: JsonNode | undefined): void => {
+  /** `current` is the value in that place of the parser's argument, which the parser may have changed. */
+  const link = (seen: JsonNode, place: JsonNode | undefined, current?: unknown): void => {
     const isSameType = place?.kind === seen.kind && !isCollection(seen.object);
     const stored = byObject.get(seen.object) ?? (isSameType ? place : undefined);
     if (stored !== undefined) seen.stored = stored;
-    else if (place !== undefined && isIntact(place)) linkConverted(seen, place);
-
-    if (stored?.kind === "object") {
-      seen.dropped = [...stored.children].filter(
-        ([name]) => !seen.children.has(name) && Object.hasOwn(stored.object ?? {}, name),
-      );
-    }
+    if (stored?.kind === "object") seen.dropped = droppedFrom(stored, seen);
 
     const isChangedList = stored?.kind === "list" && !isStripped(seen, stored);
-    const places = isChangedList ? matchList(seen, stored) : stored?.children;
-    for (const [name, child] of seen.children) link(child, movedTo(stored, name) ?? places?.get(name));
+    const places = isChangedList
+      ? matchList(seen, stored, current)
+      : (stored?.children ?? wrappedIn(seen, place));
+    for (const [name, child] of seen.children) {
+      const value = currentField(stored, name);
+      // The parser may have renamed a list or an object in its argument.
+      const renamed = remaining.get(value) === 1 ? byObject.get(value) : undefined;
+      link(child, renamed ?? places?.get(name), value);
+    }
   };
 
-  const linkConverted = (seen: JsonNode, stored: JsonNode): void => {
-    if (hidesByType(seen, stored, intern)) seen.dropped = "unknown";
-    if (hasDropped(seen) || isCollection(seen.object)) seen.stored = stored;
+  const wrappedIn = (
+    { kind, children }: JsonNode,
+    place: JsonNode | undefined,
+  ): Map<string, JsonNode> | undefined => {
+    const only = kind === "list" && children.size === 1 ? children.get("0") : undefined;
+    return only && place?.kind === "object" && isStripped(only, place) ? new Map([["0", place]]) : undefined;
   };
 
-  /** Returns the stored list or object that the parser's argument now has under `name`, and nowhere else. */
-  const movedTo = (parent: JsonNode | undefined, name: string): JsonNode | undefined => {
-    if (parent?.kind !== "object") return undefined;
-    const object = Object.getOwnPropertyDescriptor(parent.object ?? {}, name)?.value as object | undefined;
-    return remaining.get(object) === 1 ? byObject.get(object) : undefined;
-  };
-
-  const matchList = (seen: JsonNode, stored: JsonNode): Map<string, JsonNode> => {
+  const matchList = (seen: JsonNode, stored: JsonNode, current: unknown): Map<string, JsonNode> => {
     const passedOn = new Set(seen.children.values().map(({ object }) => byObject.get(object)));
     const before = elementsOf(stored, intern).filter(({ node }) => !passedOn.has(node));
     const after = elementsOf(seen, intern).filter(({ node }) => !byObject.has(node.object));
     const places = matchElements(before, after);
 
-    const matched = new Set(places.values());
+    const matched = passedOn.union(new Set(places.values()));
     const unmatched = after.filter(({ name }) => !places.has(name)).map(({ node }) => node);
     const left = before.map(({ node }) => node).filter((node) => !matched.has(node));
     if (unmatched.length > 0 && mayHide(left, unmatched, intern)) {
       for (const node of unmatched) if (node.kind !== "scalar") node.dropped = "unknown";
     }
-    if (isIntact(stored) && hidesElements(stored, { left, unmatched })) seen.dropped = "unknown";
+
+    const list = (Array.isArray(current) ? current : stored.object) as unknown[];
+    const isPruned = !remaining.has(list) || list.length < stored.children.size;
+    if (!isPruned && countMissing(stored, matched) > unmatched.length) seen.dropped = "unknown";
     return places;
   };
 
   link(root, storedRoot);
 }
 
-/** Counts the references to each list and object in `root`. */
-function countReferences(root: object | undefined): Map<object | undefined, number> {
-  const counts = new Map([[root, 1]]);
-  for (const object of counts.keys()) {
-    for (const value of Object.values(object ?? {}) as unknown[]) {
-      if (typeof value === "object" && value !== null) counts.set(value, (counts.get(value) ?? 0) + 1);
-    }
-  }
-  return counts;
+/** Reads a field of an object in the parser's argument. */
+function currentField(stored: JsonNode | undefined, name: string): object | undefined {
+  const fields = stored?.kind === "object" ? stored.object : undefined;
+  return Object.getOwnPropertyDescriptor(fields ?? {}, name)?.value as object | undefined;
+}
+
+/** The parser has deleted a field that its argument no longer has. */
+function droppedFrom({ children, object = {} }: JsonNode, seen: JsonNode): [string, JsonNode][] {
+  return [...children].filter(([name]) => !seen.children.has(name) && Object.hasOwn(object, name));
 }
 
 /** Returns a test of whether `seen` is `stored` without some fields and with some defaults, at any depth. */

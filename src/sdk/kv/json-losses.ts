@@ -2,7 +2,7 @@
 import type { OriginMap } from "./json-origins.ts";
 import {
   hasDropped,
-  isConverted,
+  isFiltered,
   isRounded,
   longNumberOf,
   newIntern,
@@ -28,10 +28,10 @@ export interface TracedRevision extends Revision {
   readonly untraced: ReadonlySet<JsonNode>;
 }
 
-/** Tests whether a converted value is missing or changed, although its parent remains. */
-export function hasLostConverted(seen: JsonNode, { kept, results }: Outcome): boolean {
+/** Tests whether a filtered list is missing or changed, although its parent remains. */
+export function hasLostFiltered(seen: JsonNode, { kept, results }: Outcome): boolean {
   const values = [seen, ...results.keys().flatMap(({ children }) => children.values())];
-  return values.some((node) => isConverted(node) && !kept.has(node));
+  return values.some((node) => isFiltered(node) && !kept.has(node));
 }
 
 export function mayLoseFields(roots: TracedRevision, outcome: Outcome): boolean {

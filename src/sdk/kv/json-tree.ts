@@ -12,7 +12,7 @@ export interface JsonNode {
   readonly children: ReadonlyMap<string, JsonNode>;
   /** The stored value that the parser made this one from. */
   stored?: JsonNode;
-  /** The stored fields that the parser dropped; "unknown" if it has converted or filtered them away. */
+  /** The stored fields that the parser dropped; "unknown" for a filtered list or an uncertain element. */
   dropped?: readonly (readonly [string, JsonNode])[] | "unknown";
 }
 
@@ -26,8 +26,8 @@ export function hasDropped({ dropped = [] }: JsonNode): boolean {
   return dropped === "unknown" || dropped.length > 0;
 }
 
-/** Tests whether only the whole stored value has the hidden parts, so that this one must not change. */
-export function isConverted({ dropped, stored }: JsonNode): boolean {
+/** Tests whether the parser has left out elements of a list. */
+export function isFiltered({ dropped, stored }: JsonNode): boolean {
   return dropped === "unknown" && stored !== undefined;
 }
 
@@ -57,17 +57,12 @@ export function compact(json: string): string {
   return JSON.stringify(JSON.parse(json, keepDigits));
 }
 
-/** Accepts a parser's result that cannot be stored as it is. */
-export function jsonOf(value: unknown): string {
-  return JSON.stringify(value ?? null, (_, one: unknown) => (typeof one === "bigint" ? String(one) : one));
-}
-
 /** Only trees of one `intern` are comparable. */
 export function toTree(value: unknown, json: string, intern: Intern): JsonNode {
-  return toNode(value, JSON.parse(json, keepDigits), intern);
+  return toNode(["", value], JSON.parse(json, keepDigits), intern);
 }
 
-function toNode(value: unknown, json: unknown, intern: Intern): JsonNode {
+function toNode([key, value]: readonly [string, unknown], json: unknown, intern: Intern): JsonNode {
   if (typeof json !== "object" || json === null || JSON.isRawJSON(json)) {
     const source = JSON.stringify(json);
     const text = JSON.isRawJSON(json) ? JSON.stringify(Number(source)) : source;
@@ -76,9 +71,9 @@ function toNode(value: unknown, json: unknown, intern: Intern): JsonNode {
 
   const kind = Array.isArray(json) ? "list" : "object";
   const object = typeof value === "object" && value !== null ? value : undefined;
-  const fieldOf = newFieldReader(object);
+  const fieldOf = newFieldReader(key, object);
   const entries = Object.entries(json).map(
-    ([name, one]) => [name, toNode(fieldOf(name), one, intern)] as const,
+    ([name, one]) => [name, toNode([name, fieldOf(name)], one, intern)] as const,
   );
   const join = (part: "source" | "text"): string =>
     joinJson(
@@ -89,20 +84,21 @@ function toNode(value: unknown, json: unknown, intern: Intern): JsonNode {
 }
 
 /** Reads an object's fields, and those that only its `toJSON` has. Its own come first, since `toJSON` may copy them. */
-function newFieldReader(object: object = {}): (name: string) => unknown {
+function newFieldReader(key: string, object: object = {}): (name: string) => unknown {
   const toJson: unknown = Reflect.get(object, "toJSON");
-  const form = typeof toJson === "function" ? (Object(Reflect.apply(toJson, object, [])) as object) : object;
+  const form =
+    typeof toJson === "function" ? (Object(Reflect.apply(toJson, object, [key])) as object) : object;
   return (name): unknown => Reflect.get(object, name) ?? Reflect.get(form, name);
 }
 
 /** Copies a tree, with the objects that `value` has in the same places. */
-export function withObjectsOf(value: unknown, node: JsonNode): JsonNode {
+export function withObjectsOf(value: unknown, node: JsonNode, key = ""): JsonNode {
   if (node.kind === "scalar") return node;
   const object = typeof value === "object" && value !== null ? value : undefined;
-  const fieldOf = newFieldReader(object);
+  const fieldOf = newFieldReader(key, object);
   const entries = node.children
     .entries()
-    .map(([name, child]) => [name, withObjectsOf(fieldOf(name), child)] as const);
+    .map(([name, child]) => [name, withObjectsOf(fieldOf(name), child, name)] as const);
   return { ...node, object, children: new Map(entries) };
 }
 

@@ -6,7 +6,7 @@
  * object is new, so it gets no dropped field, and an update that may lose one this way fails.
  */
 import {
-  hasLostConverted,
+  hasLostFiltered,
   mayLoseDigits,
   mayLoseFields,
   type Outcome,
@@ -15,8 +15,7 @@ import {
 import { holdersOf, secondReferences, soleOrigins } from "./json-origins.ts";
 import {
   hasDropped,
-  isCollection,
-  isConverted,
+  isFiltered,
   isConvertedNumber,
   isRounded,
   joinJson,
@@ -44,8 +43,8 @@ const refusals = {
     "the update may lose the digits of large numbers: change their object in place, " +
     "and neither copy them nor let the parser rename them",
   converted:
-    "the update changes a value of which the parser converts or filters away a part: let the parser keep it",
-  collection: "a Map or a Set has no JSON form: return an object or an array",
+    "the update changes a list that the parser filters, or whose elements it converts and strips: " +
+    "let the parser keep all elements and fields",
 };
 
 function refuse(cause: keyof typeof refusals): never {
@@ -59,16 +58,16 @@ export function keepUnseen(roots: Versions): Merge {
   const { kept, added, predecessors, results } = outcome;
 
   /** Tests whether another copy, or the original in a new place, may have an equal claim to the parts of `place`. */
-  const isContested = (wanted: JsonNode, place: JsonNode): boolean =>
-    roots.untraced.has(place) || (hasDropped(place) && roots.origins.get(wanted)?.includes(place) === true);
+  const isContested = (wanted: JsonNode, place: JsonNode | undefined): boolean =>
+    place?.kind === wanted.kind &&
+    (roots.untraced.has(place) || (hasDropped(place) && roots.origins.get(wanted)?.includes(place) === true));
 
   /** `place` is the seen value of the same name, or an equal element. `isOwned` says that its parent is certain. */
   const render = (wanted: JsonNode, place: JsonNode | undefined, isOwned: boolean): string => {
     const isRoot = wanted === roots.wanted;
-    const own = originOf(wanted, place);
-    if (own === undefined && place?.kind === wanted.kind && isContested(wanted, place)) {
-      refuse("fields");
-    }
+    const own = originOf(wanted, place, isOwned);
+    if (own === undefined && isContested(wanted, place)) refuse("fields");
+    if (misplacesFiltered(own, place)) refuse("converted");
     const seen =
       own ?? (place?.kind === wanted.kind && (isRoot || !survivors.has(place)) ? place : undefined);
     const isEqual = seen?.text === wanted.text;
@@ -81,25 +80,19 @@ export function keepUnseen(roots: Versions): Merge {
     return renderChildren(wanted, seen, isCertain);
   };
 
-  const keepWhole = (seen: JsonNode, stored: JsonNode): string => {
-    for (const node of walk(seen)) kept.add(node);
-    return stored.source;
-  };
-
   const renderScalar = (wanted: JsonNode, equal: JsonNode | undefined): string => {
     // Only `JSON.rawJSON` gives a wanted number such digits.
     if (isRounded(wanted)) return wanted.source;
     const stored = equal?.stored;
-    if (equal && stored && isConverted(equal)) return keepWhole(equal, stored);
     if (equal && stored && (stored.text === wanted.source || isConvertedNumber(equal))) return stored.source;
     added.push(wanted);
     return wanted.source;
   };
 
   const renderChildren = (wanted: JsonNode, seen: JsonNode | undefined, isCertain: boolean): string => {
-    if (seen?.stored !== undefined) {
-      if (isCollection(wanted.object)) refuse("collection");
-      if (isCertain && isOpaque(seen) && seen.text === wanted.text) return keepWhole(seen, seen.stored);
+    if (isCertain && seen?.stored !== undefined && isOpaque(seen) && seen.text === wanted.text) {
+      for (const node of walk(seen)) kept.add(node);
+      return seen.stored.source;
     }
     const dropped = seen !== undefined && hasDropped(seen) ? seen.dropped : undefined;
     if (dropped === "unknown") refuse("converted");
@@ -116,7 +109,7 @@ export function keepUnseen(roots: Versions): Merge {
 
   if (isRootSpread && hasDropped(roots.seen)) refuse("fields");
   const json = render(roots.wanted, roots.seen, true);
-  if (hasLostConverted(roots.seen, outcome)) refuse("converted");
+  if (hasLostFiltered(roots.seen, outcome)) refuse("converted");
   if (mayLoseFields(roots, outcome)) refuse("fields");
   if (mayLoseDigits(roots.stored, roots.seen, outcome)) refuse("digits");
   return { json, results };
@@ -124,7 +117,7 @@ export function keepUnseen(roots: Versions): Merge {
 
 interface Identities {
   /** Returns the seen value that a wanted one is, or alone was spread from. `place` is the one that it replaces. */
-  readonly originOf: (node: JsonNode, place: JsonNode | undefined) => JsonNode | undefined;
+  readonly originOf: (node: JsonNode, place: JsonNode | undefined, isOwned: boolean) => JsonNode | undefined;
   /** The seen values that are passed on or spread. */
   readonly survivors: ReadonlySet<JsonNode | undefined>;
   readonly isRootSpread: boolean;
@@ -134,19 +127,36 @@ function identify({ seen, wanted, origins, successors }: Versions): Identities {
   const byObject = Map.groupBy(walk(seen), ({ object }) => object);
   const references = secondReferences(seen, wanted);
   const holders = holdersOf(walk(seen), hasDropped);
+  const nodes = walk(wanted);
+  // The elements of a list have one path, so several of them may refer to an object under its seen path.
+  const uses = Map.groupBy(nodes, (node) => (references.has(node) ? undefined : node.object));
+  const shared = new Set(
+    uses.entries().flatMap(([object, group]) => (object && group.length > 1 ? group : [])),
+  );
+  const members = new Set(
+    nodes.flatMap(({ kind, children }) => (kind === "object" ? [...children.values()] : [])),
+  );
   const spreadFrom = soleOrigins(origins);
   const sameObject = (node: JsonNode): JsonNode | undefined => {
     const found = node.object && byObject.get(node.object);
     return found?.length === 1 ? found[0] : spreadFrom.get(node);
   };
 
-  const originOf: Identities["originOf"] = (node, place) => {
+  const originOf: Identities["originOf"] = (node, place, isOwned) => {
     const origin = sameObject(node) ?? successors.get(node);
     // A second reference neither copies dropped fields nor overwrites them.
-    const isCopy = references.has(node) && [origin, place].some((one) => one && holders.has(one));
+    const isAway = shared.has(node) && (members.has(node) ? place !== origin : !isOwned);
+    const isCopy = (references.has(node) || isAway) && [origin, place].some((one) => one && holders.has(one));
     return isCopy ? undefined : origin;
   };
-  return { originOf, survivors: new Set(walk(wanted).map(sameObject)), isRootSpread: spreadFrom.has(wanted) };
+  return { originOf, survivors: new Set(nodes.map(sameObject)), isRootSpread: spreadFrom.has(wanted) };
+}
+
+/** An equal list may be meant to remove the elements that the parser filters, and a replaced list must not get them. */
+function misplacesFiltered(own: JsonNode | undefined, place: JsonNode | undefined): boolean {
+  return (
+    place !== undefined && own !== place && (isFiltered(place) || (own !== undefined && isFiltered(own)))
+  );
 }
 
 function inStoredOrder(
@@ -157,11 +167,11 @@ function inStoredOrder(
   return [...names].filter((name) => entries.has(name)).map((name) => [name, entries.get(name) ?? ""]);
 }
 
-/** Reports whether a value is converted, or is a list that has all stored elements but cannot tell which is which. */
+/** Reports whether a list is filtered, or has all stored elements but cannot tell which is which. */
 function isOpaque(node: JsonNode): boolean {
   const { children, stored } = node;
   const isUnlinked = (one: JsonNode): boolean => one.dropped === "unknown" && one.stored === undefined;
-  return isConverted(node) || (children.size === stored?.children.size && children.values().some(isUnlinked));
+  return isFiltered(node) || (children.size === stored?.children.size && children.values().some(isUnlinked));
 }
 
 /** Matches equal elements in their order, unless they differ in the store and their number has changed. */
