@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
 import { rejection } from "../../lib/testing/rejection.ts";
+import { jsonCodec } from "./codecs.ts";
 import {
   stripping,
   updated,
@@ -466,4 +467,24 @@ test("a field that the parser deletes does not return", async () => {
     return stripping(value);
   };
   expect(await updated('{"id":1,"extra":1}', setN, deleting)).toBe('{"extra":1,"n":2}');
+});
+
+test("a second reference to an element gets none of its dropped fields, in its list or in another", async () => {
+  const row = '{"id":1,"extra":"a"}';
+  const change = withList((list) => {
+    const [one, other] = list as [Document, Document];
+    other.list.push(one.list[0]!);
+    one.list.push(one.list[0]!);
+    return list.toReversed();
+  });
+  expect(await updated(`{"list":[{"n":1,"list":[${row}]},{"n":2,"list":[]}]}`, change, stripping)).toBe(
+    `{"list":[{"n":2,"list":[{"id":1}]},{"n":1,"list":[${row},{"id":1}]}]}`,
+  );
+});
+
+test("a Map or a Set is not encoded, and an empty object is", () => {
+  const { encode } = jsonCodec();
+  expect(() => encode({ list: [new Map([[1, 2]])] })).toThrow("has no JSON form");
+  expect(() => encode(new Set())).toThrow("has no JSON form");
+  expect(new TextDecoder().decode(encode({ empty: {} }))).toBe('{"empty":{}}');
 });

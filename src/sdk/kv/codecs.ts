@@ -21,7 +21,7 @@ const decoder = new TextDecoder();
 const strictDecoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 const restructuredRefusal =
-  "the parser drops values of a list or an object that it restructures: let it keep them, or restructure in the change";
+  "the parser drops fields of an object that it restructures: let it keep them, or move the object in the change";
 
 /** Rejects invalid UTF-8, which an update would otherwise corrupt. */
 export const textCodec: KvCodec<string> = {
@@ -87,11 +87,13 @@ export function jsonCodec<T>(parser: Parser<T> = (value) => value as T): LossyCo
       const value = parse(parseJson(text));
       const json = jsonOf(value);
       if (json !== text && json !== compact(text)) return editTrees(bytes, parse);
-      return { value, encode: (changed) => rewrite(bytes, jsonOfResult(changed)) };
+      return { value, encode: (changed) => rewrite(bytes, jsonOf(changed)) };
     },
     encode: (value) => {
       const text = JSON.stringify(value) as string | undefined;
       if (text === undefined) throw new TypeError(`a value of type ${typeof value} has no JSON form`);
+      // A replacer is slow, and most documents have no empty object.
+      if (text.includes("{}")) JSON.stringify(value, refuseCollection);
       return encoder.encode(text);
     },
     decode: (bytes) => parse(parseJson(decoder.decode(bytes))),
@@ -102,7 +104,7 @@ function editTrees<T>(bytes: Uint8Array, parse: Parse<T>): Edit<T> {
   const { value, stored, seen, owners, intern } = readDocument(decoder.decode(bytes), parse);
   const isRestructured = dropsWhileRestructuring(seen, stored);
   const encode = (changed: T): Uint8Array => {
-    const wanted = toTree(changed, jsonOfResult(changed), intern);
+    const wanted = toTree(changed, jsonOf(changed), intern);
     if (isRestructured) throw new Error(restructuredRefusal);
     const versions: Versions = {
       stored,
@@ -133,7 +135,7 @@ function traceTrees<T>(bytes: Uint8Array, parse: Parse<T>, first: T): TracedEdit
 
   const encode = (changed: T, traced: T): Uint8Array => {
     // Marks can affect the values of a traced run, so it contributes only its objects.
-    const wanted = toTree(traced, jsonOfResult(changed), intern);
+    const wanted = toTree(traced, jsonOf(changed), intern);
     const origins = marks.find(wanted);
     const successors = successorsOf(neighborMarks.find(wanted), [seen, wanted], intern);
     for (const node of origins.keys()) successors.delete(node);
@@ -176,17 +178,17 @@ function rewrite(stored: Uint8Array, text: string): Uint8Array {
   return encoder.encode(text);
 }
 
-/** Accepts a parser's result that cannot be stored as it is. */
+/** Serializes a BigInt as a string and `undefined` as `null`, since a parser may return them. */
 function jsonOf(value: unknown): string {
   return JSON.stringify(value ?? null, (_, one: unknown) => (typeof one === "bigint" ? String(one) : one));
 }
 
-/** Throws for a Map or a Set, which would be stored as `{}`. */
-function jsonOfResult(value: unknown): string {
-  return JSON.stringify(value, (_, one: unknown) => {
-    if (isCollection(one)) throw new Error("a Map or a Set has no JSON form: return an object or an array");
-    return one;
-  });
+/** JSON has `{}` for a Map or a Set, without its entries. */
+function refuseCollection(_: string, value: unknown): unknown {
+  if (isCollection(value)) {
+    throw new TypeError("a Map or a Set has no JSON form: convert it to an object or an array");
+  }
+  return value;
 }
 
 function parseJson(text: string): unknown {

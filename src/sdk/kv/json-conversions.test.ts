@@ -25,9 +25,18 @@ const toMap = (part: object): unknown => new Map(Object.entries(stripping(part) 
 const withoutOne = converting((part: number[]) => part.filter((one) => one > 1));
 
 test.each<[string, (part: never) => unknown, string]>([
-  ["shows one field of an object", (part: Row) => part.id, row],
   ["indexes a list", byId, `[${row}]`],
-  ["shows one field of each element", (part: Row[]) => part.map(({ id }) => id), `[${row}]`],
+  [
+    "indexes a list and adds an equal value",
+    (part: Row[]) => ({ on: true, rows: byId(part) }),
+    '[{"id":1,"extra":true}]',
+  ],
+  [
+    "copies a list out of an envelope",
+    (part: { items: number[] }) => [...part.items],
+    '{"items":[1],"extra":"a"}',
+  ],
+  ["shows only the first element", (part: Row[]) => part[0], '[{"id":1},{"id":2}]'],
   ["unwraps an envelope", (part: { items: unknown }) => part.items, '{"items":[1],"extra":"a"}'],
   ["makes a Map", toMap, `{"k":${row}}`],
 ])("an update is refused if the parser drops a value while it %s", async (_, convert, part) => {
@@ -75,6 +84,17 @@ test("an object that the parser wraps in a list keeps its dropped fields", async
 
 test.each<[string, (part: never) => unknown, [stored: string, wanted: unknown]]>([
   ["computes a number from an object", (part: Row) => part.n! * 1_000, ['{"n":5}', 6_000]],
+  ["computes a number that equals a field", (part: Row) => part.n, ['{"n":5,"id":0}', 6]],
+  [
+    "wraps an object and converts a field",
+    (part: Row) => [{ ...part, n: new Date(part.n!) }],
+    ['{"id":1,"n":5}', []],
+  ],
+  [
+    "makes names of IDs",
+    (part: Row[]) => Object.fromEntries(part.map(({ id, n }) => [id, { n }])),
+    ['[{"id":1,"n":5}]', {}],
+  ],
   ["indexes whole elements", byId, ['[{"id":1},{"id":2}]', { k3: { id: 3 } }]],
   [
     "makes an object of pairs",
@@ -196,4 +216,13 @@ test("a filtered list cannot replace another list", async () => {
   expect(await rejection(updated('{"n":1,"part":[1,2],"list":[]}', change, parser))).toThrow(
     "that the parser filters",
   );
+});
+
+test("a list stays as it is stored if the parser prunes one element and filters another", async () => {
+  const parser = (value: unknown): unknown => {
+    const document = value as { part: number[] };
+    document.part = document.part.filter((one) => one !== 3);
+    return withoutOne(document);
+  };
+  expect(await updated(holding("[1,2,3]"), setN, parser)).toBe(holding("[1,2,3]", 2));
 });

@@ -2,7 +2,6 @@
 import {
   countBy,
   isCollection,
-  isFiltered,
   isRounded,
   longNumberOf,
   pathsOf,
@@ -12,44 +11,45 @@ import {
 } from "./json-tree.ts";
 
 /**
- * Tests whether the parser has restructured a list or an object, and shows some of its values but not all.
- * One of which it shows nothing is replaced, as by a fallback or by a number for `{ seconds }`.
+ * Tests whether the parser shows one field of a stored object in a new structure, and drops another.
+ * An object that it converts to a scalar is replaced, like any converted value.
  */
 export function dropsWhileRestructuring(seen: JsonNode, stored: JsonNode): boolean {
-  const [seenNodes, storedNodes] = [walk(seen), walk(stored)];
-  const links = new Map(seenNodes.map((node) => [node.stored, node]));
+  const links = new Map(walk(seen).map((node) => [node.stored, node]));
+  links.delete(undefined);
   const roots = unlinkedIn(stored, links);
   if (roots.length === 0) return false;
 
-  const made = seenNodes.filter((node) => node.stored === undefined);
-  const shown = new Set(made.flatMap(textsOf));
-  const originals = new Set<unknown>(storedNodes.map(({ object }) => object));
+  const shown = fieldsIn(countReferences(seen.object), links.values());
+  const made = walk(seen).filter((node) => node.stored === undefined && node.children.size > 0);
+  const shownWhole = new Set(made.map(({ text }) => text));
   const remaining = countReferences(stored.object);
-  const copies = remaining.keys().filter((object) => !originals.has(object));
-  const copied = new Set(
-    copies.flatMap((object) =>
-      Object.values(object ?? {})
-        .filter(isScalar)
-        .map(String),
-    ),
-  );
+  const copied = fieldsIn(remaining, walk(stored));
 
   return roots.some((root) => {
-    const parts = [root];
-    let [showsSome, hidesSome] = [false, false];
-    for (const { object, children } of parts) {
-      for (const child of children.values()) {
-        if (child.kind !== "scalar" && !links.has(child)) parts.push(child);
-        else if (links.has(child) || shown.has(textOf(child))) showsSome = true;
-        // The parser has deleted the values that its argument no longer has.
-        else if (!isEmpty(child)) hidesSome ||= remaining.has(object) || copied.has(textOf(child));
+    const parts = [{ name: "", node: root, parent: root }];
+    let [showsOne, dropsOne] = [false, false];
+    for (const { name, node, parent } of parts) {
+      if (links.has(node) || shownWhole.has(node.text) || shown.fields.has(fieldKey(name, node.text))) {
+        showsOne = true;
+      } else if (node.kind !== "scalar") {
+        for (const [key, child] of node.children) {
+          parts.push({ name: node.kind === "list" ? name : key, node: child, parent: node });
+        }
+      } else if (
+        !isEmpty(node) &&
+        !shown.words.has(name) &&
+        !shown.words.has(String(JSON.parse(node.text)))
+      ) {
+        // The parser has deleted the fields that its argument no longer has.
+        dropsOne ||= remaining.has(parent.object) || copied.words.has(name);
       }
     }
-    return showsSome && hidesSome;
+    return showsOne && dropsOne;
   });
 }
 
-/** Returns the outermost stored lists and objects that have no seen value, and that no other rule preserves. */
+/** Returns the outermost stored lists and objects without a seen value, except for dropped fields and elements. */
 function unlinkedIn(root: JsonNode, links: ReadonlyMap<JsonNode | undefined, JsonNode>): JsonNode[] {
   const [nodes, found]: [JsonNode[], JsonNode[]] = [[root], []];
   for (const node of nodes) {
@@ -59,26 +59,39 @@ function unlinkedIn(root: JsonNode, links: ReadonlyMap<JsonNode | undefined, Jso
       continue;
     }
     const dropped = new Set(typeof seen.dropped === "object" ? seen.dropped.map(([, one]) => one) : []);
-    const isListed = node.kind === "list" && (isFiltered(seen) || !hasNewScalar(seen));
     for (const child of node.children.values()) {
-      if (links.has(child) || !(isListed || dropped.has(child))) nodes.push(child);
+      if (links.has(child) || (node.kind === "object" && !dropped.has(child))) nodes.push(child);
     }
   }
   return found;
 }
 
-const hasNewScalar = ({ children }: JsonNode): boolean =>
-  children.values().some(({ kind, stored }) => kind === "scalar" && stored === undefined);
-const isScalar = (value: unknown): boolean => typeof value !== "object" || value === null;
-const isEmpty = ({ text }: JsonNode): boolean => text === "null" || text === '""';
-const textOf = ({ text }: JsonNode): string => String(JSON.parse(text));
-
-/** Returns a scalar as text, the names of an object, or all scalars in a Map or a Set. */
-function textsOf(node: JsonNode): string[] {
-  if (node.kind === "scalar") return [textOf(node)];
-  if (!isCollection(node.object)) return node.kind === "object" ? [...node.children.keys()] : [];
-  return [...countReferences(node.object).keys()].flatMap((one) => partsOf(one).filter(isScalar).map(String));
+interface Fields {
+  /** The scalar fields, each with its name. */
+  readonly fields: ReadonlySet<string>;
+  /** The names and the strings, since a parser may rename a field or make a name of its value. */
+  readonly words: ReadonlySet<string>;
 }
+
+/** Returns the fields of the objects that belong to no `known` node. */
+function fieldsIn(objects: ReadonlyMap<object | undefined, number>, known: Iterable<JsonNode>): Fields {
+  const skipped = new Set(Array.from(known, ({ object }) => object));
+  const [fields, words] = [new Set<string>(), new Set<string>()];
+  for (const object of objects.keys().filter((one) => !skipped.has(one) && !Array.isArray(one))) {
+    for (const [name, value] of object instanceof Map ? object : Object.entries(object ?? {})) {
+      if (typeof name !== "object") words.add(String(name));
+      if (typeof value === "string") words.add(value);
+      if (["string", "number", "boolean"].includes(typeof value)) {
+        fields.add(fieldKey(name, JSON.stringify(value)));
+      }
+    }
+  }
+  return { fields, words };
+}
+
+const fieldKey = (name: unknown, text: string): string =>
+  typeof name === "string" ? JSON.stringify([name, text]) : "";
+const isEmpty = ({ text }: JsonNode): boolean => text === "null" || text === '""';
 
 function partsOf(object: object | undefined): unknown[] {
   return isCollection(object) ? [...object.keys(), ...object.values()] : Object.values(object ?? {});

@@ -72,8 +72,8 @@ export function linkToStored(root: JsonNode, storedRoot: JsonNode, intern: Inter
     }
 
     const list = (Array.isArray(current) ? current : stored.object) as unknown[];
-    const isPruned = !remaining.has(list) || list.length < stored.children.size;
-    if (!isPruned && countMissing(stored, matched) > unmatched.length) seen.dropped = "unknown";
+    const prunedCount = Math.max(0, stored.children.size - (remaining.has(list) ? list.length : 0));
+    if (countMissing(stored, matched) > unmatched.length + prunedCount) seen.dropped = "unknown";
     return places;
   };
 

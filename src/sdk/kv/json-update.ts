@@ -42,7 +42,7 @@ const refusals = {
   digits:
     "the update may lose the digits of large numbers: change their object in place, " +
     "and neither copy them nor let the parser rename them",
-  converted:
+  list:
     "the update changes a list that the parser filters, or whose elements it converts and strips: " +
     "let the parser keep all elements and fields",
 };
@@ -62,12 +62,12 @@ export function keepUnseen(roots: Versions): Merge {
     place?.kind === wanted.kind &&
     (roots.untraced.has(place) || (hasDropped(place) && roots.origins.get(wanted)?.includes(place) === true));
 
-  /** `place` is the seen value of the same name, or an equal element. `isOwned` says that its parent is certain. */
+  /** `place` is the seen value of the same name, or the matching element. `isOwned` says that its parent is certain. */
   const render = (wanted: JsonNode, place: JsonNode | undefined, isOwned: boolean): string => {
     const isRoot = wanted === roots.wanted;
-    const own = originOf(wanted, place, isOwned);
+    const own = originOf(wanted, place);
     if (own === undefined && isContested(wanted, place)) refuse("fields");
-    if (misplacesFiltered(own, place)) refuse("converted");
+    if (misplacesFiltered(own, place)) refuse("list");
     const seen =
       own ?? (place?.kind === wanted.kind && (isRoot || !survivors.has(place)) ? place : undefined);
     const isEqual = seen?.text === wanted.text;
@@ -95,7 +95,7 @@ export function keepUnseen(roots: Versions): Merge {
       return seen.stored.source;
     }
     const dropped = seen !== undefined && hasDropped(seen) ? seen.dropped : undefined;
-    if (dropped === "unknown") refuse("converted");
+    if (dropped === "unknown") refuse("list");
     if (dropped !== undefined && !isCertain) refuse("fields");
 
     if (seen !== undefined) results.set(seen, wanted);
@@ -109,7 +109,7 @@ export function keepUnseen(roots: Versions): Merge {
 
   if (isRootSpread && hasDropped(roots.seen)) refuse("fields");
   const json = render(roots.wanted, roots.seen, true);
-  if (hasLostFiltered(roots.seen, outcome)) refuse("converted");
+  if (hasLostFiltered(roots.seen, outcome)) refuse("list");
   if (mayLoseFields(roots, outcome)) refuse("fields");
   if (mayLoseDigits(roots.stored, roots.seen, outcome)) refuse("digits");
   return { json, results };
@@ -117,7 +117,7 @@ export function keepUnseen(roots: Versions): Merge {
 
 interface Identities {
   /** Returns the seen value that a wanted one is, or alone was spread from. `place` is the one that it replaces. */
-  readonly originOf: (node: JsonNode, place: JsonNode | undefined, isOwned: boolean) => JsonNode | undefined;
+  readonly originOf: (node: JsonNode, place: JsonNode | undefined) => JsonNode | undefined;
   /** The seen values that are passed on or spread. */
   readonly survivors: ReadonlySet<JsonNode | undefined>;
   readonly isRootSpread: boolean;
@@ -133,19 +133,16 @@ function identify({ seen, wanted, origins, successors }: Versions): Identities {
   const shared = new Set(
     uses.entries().flatMap(([object, group]) => (object && group.length > 1 ? group : [])),
   );
-  const members = new Set(
-    nodes.flatMap(({ kind, children }) => (kind === "object" ? [...children.values()] : [])),
-  );
   const spreadFrom = soleOrigins(origins);
   const sameObject = (node: JsonNode): JsonNode | undefined => {
     const found = node.object && byObject.get(node.object);
     return found?.length === 1 ? found[0] : spreadFrom.get(node);
   };
 
-  const originOf: Identities["originOf"] = (node, place, isOwned) => {
+  const originOf: Identities["originOf"] = (node, place) => {
     const origin = sameObject(node) ?? successors.get(node);
     // A second reference neither copies dropped fields nor overwrites them.
-    const isAway = shared.has(node) && (members.has(node) ? place !== origin : !isOwned);
+    const isAway = shared.has(node) && place !== origin;
     const isCopy = (references.has(node) || isAway) && [origin, place].some((one) => one && holders.has(one));
     return isCopy ? undefined : origin;
   };
@@ -174,7 +171,10 @@ function isOpaque(node: JsonNode): boolean {
   return isFiltered(node) || (children.size === stored?.children.size && children.values().some(isUnlinked));
 }
 
-/** Matches equal elements in their order, unless they differ in the store and their number has changed. */
+/**
+ * Matches an element with the first reference to it. Matches equal ones in their order, unless they differ in the store
+ * and their number has changed.
+ */
 function matchEqual(
   { seen, wanted }: Revision,
   survivors: ReadonlySet<JsonNode | undefined>,
@@ -188,6 +188,12 @@ function matchEqual(
   );
 
   const places = new Map<string, JsonNode>();
+  const originals = new Map(elements.flatMap((node) => (node.object ? [[node.object, node]] : [])));
+  for (const [name, { object = {} }] of wanted.children) {
+    const original = originals.get(object);
+    if (original !== undefined) places.set(name, original);
+    originals.delete(object);
+  }
   for (const [text, group] of Map.groupBy(wanted.children, ([, node]) => node.text)) {
     const found = candidates.get(text) ?? [];
     const isUniform = found.slice(1).every(({ stored }) => stored?.source === found[0]?.stored?.source);
