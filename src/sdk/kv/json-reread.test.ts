@@ -180,3 +180,13 @@ test("a parser may require a field that it drops", async () => {
   };
   expect(await updated('{"n":1,"extra":"a"}', () => ({ n: 2 }), requiring)).toBe('{"n":2,"extra":"a"}');
 });
+
+test("a value that is derived from a dropped field stays beside one that the change outdates", async () => {
+  const deriving = (value: unknown): unknown => {
+    const { n = 0, db } = value as Stored;
+    return { n, double: n * 2, db: { hasExtra: "extra" in db! } };
+  };
+  expect(await updated('{"n":1,"db":{"extra":"a"}}', (value) => ({ ...value, n: 2 }), deriving)).toBe(
+    '{"n":2,"db":{"extra":"a","hasExtra":true},"double":2}',
+  );
+});
