@@ -486,5 +486,7 @@ test("a Map or a Set is not encoded, and an empty object is", () => {
   const { encode } = jsonCodec();
   expect(() => encode({ list: [new Map([[1, 2]])] })).toThrow("has no JSON form");
   expect(() => encode(new Set())).toThrow("has no JSON form");
+  expect(() => encode({ toJSON: () => ({ tags: new Set() }) })).toThrow("has no JSON form");
+  expect(() => encode({ index: new Map(), toJSON: () => ({}) })).not.toThrow();
   expect(new TextDecoder().decode(encode({ empty: {} }))).toBe('{"empty":{}}');
 });

@@ -7,7 +7,7 @@ import { checkSpreads } from "./json-spreads.ts";
 import { checkTrace } from "./json-trace.ts";
 import {
   compact,
-  isCollection,
+  holdsCollection,
   newIntern,
   toTree,
   withObjectsOf,
@@ -92,8 +92,10 @@ export function jsonCodec<T>(parser: Parser<T> = (value) => value as T): LossyCo
     encode: (value) => {
       const text = JSON.stringify(value) as string | undefined;
       if (text === undefined) throw new TypeError(`a value of type ${typeof value} has no JSON form`);
-      // A replacer is slow, and most documents have no empty object.
-      if (text.includes("{}")) JSON.stringify(value, refuseCollection);
+      // JSON has `{}` for a Map or a Set, without its entries.
+      if (text.includes("{}") && holdsCollection(value)) {
+        throw new TypeError("a Map or a Set has no JSON form: convert it to an object or an array");
+      }
       return encoder.encode(text);
     },
     decode: (bytes) => parse(parseJson(decoder.decode(bytes))),
@@ -181,14 +183,6 @@ function rewrite(stored: Uint8Array, text: string): Uint8Array {
 /** Serializes a BigInt as a string and `undefined` as `null`, since a parser may return them. */
 function jsonOf(value: unknown): string {
   return JSON.stringify(value ?? null, (_, one: unknown) => (typeof one === "bigint" ? String(one) : one));
-}
-
-/** JSON has `{}` for a Map or a Set, without its entries. */
-function refuseCollection(_: string, value: unknown): unknown {
-  if (isCollection(value)) {
-    throw new TypeError("a Map or a Set has no JSON form: convert it to an object or an array");
-  }
-  return value;
 }
 
 function parseJson(text: string): unknown {

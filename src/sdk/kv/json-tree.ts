@@ -36,6 +36,18 @@ export function isCollection(value: unknown): value is Map<unknown, unknown> | S
   return (value instanceof Map || value instanceof Set) && !("toJSON" in value);
 }
 
+/** Tests whether `JSON.stringify` meets such a Map or Set in `value`. A replacer takes several times as long. */
+export function holdsCollection(value: unknown, key = ""): boolean {
+  if (typeof value !== "object" || value === null) return false;
+  const form = jsonFormOf(key, value) as Record<string, unknown>;
+  return isCollection(form) || Object.keys(form).some((name) => holdsCollection(form[name], name));
+}
+
+function jsonFormOf(key: string, object: object): object {
+  const { toJSON } = object as { toJSON?: unknown };
+  return typeof toJSON === "function" ? (Object(Reflect.apply(toJSON, object, [key])) as object) : object;
+}
+
 /** Replaces each distinct text by a short name, so that a nested value is not copied at each level. */
 export type Intern = (text: string) => string;
 
@@ -85,9 +97,7 @@ function toNode([key, value]: readonly [string, unknown], json: unknown, intern:
 
 /** Reads an object's fields, and those that only its `toJSON` has. Its own come first, since `toJSON` may copy them. */
 function newFieldReader(key: string, object: object = {}): (name: string) => unknown {
-  const toJson: unknown = Reflect.get(object, "toJSON");
-  const form =
-    typeof toJson === "function" ? (Object(Reflect.apply(toJson, object, [key])) as object) : object;
+  const form = jsonFormOf(key, object);
   return (name): unknown => Reflect.get(object, name) ?? Reflect.get(form, name);
 }
 
