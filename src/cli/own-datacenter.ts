@@ -1,6 +1,6 @@
 /** Guards writes whose route ignores `?dc=`, and would change a namesake in the agent's datacenter. */
 import { agentIdentity, agentServicesDatacenter } from "../client/agent/agent.ts";
-import { StatusError } from "../client/http/errors.ts";
+import { unlessStatusError } from "../client/http/errors.ts";
 import type { HttpClient } from "../client/http/http-client.ts";
 import { statusPeers } from "../client/operator/status.ts";
 import * as codes from "../domain/errors/codes.ts";
@@ -40,13 +40,13 @@ function ignoredFlagWarning(action: string): string {
 
 /** Needs `agent:read`, or `service:read` on one of the agent's services. Returns undefined without both. */
 async function readDatacenter(client: HttpClient): Promise<string | undefined> {
-  const identity = await unlessRefused(agentIdentity(client));
-  return identity?.datacenter ?? (await unlessRefused(agentServicesDatacenter(client)));
+  const identity = await tryQuery(agentIdentity(client));
+  return identity?.datacenter ?? (await tryQuery(agentServicesDatacenter(client)));
 }
 
 /** Reports whether the servers of `wanted` are certainly not the agent's. Needs no permission. */
 async function hasOtherServers(client: HttpClient, wanted: string): Promise<boolean> {
-  const own = (await unlessRefused(statusPeers(client, undefined))) ?? [];
+  const own = (await tryQuery(statusPeers(client, undefined))) ?? [];
   if (own.length === 0) return false;
 
   const isDisjoint = statusPeers(client, wanted).then(
@@ -56,14 +56,10 @@ async function hasOtherServers(client: HttpClient, wanted: string): Promise<bool
       throw error;
     },
   );
-  return (await unlessRefused(isDisjoint)) === true;
+  return (await tryQuery(isDisjoint)) === true;
 }
 
-/** Returns undefined if the agent responds with an error. */
-function unlessRefused<Value>(reading: Promise<Value>): Promise<Value | undefined> {
-  const value = reading.catch((error: unknown) => {
-    if (error instanceof StatusError) return undefined;
-    throw error;
-  });
-  return orFail(value, (reason) => `Error querying the agent: ${reason}`);
+/** Returns undefined if the agent responds with an error. Rejects with `CommandFailure` if it does not respond. */
+function tryQuery<Value>(reading: Promise<Value>): Promise<Value | undefined> {
+  return orFail(unlessStatusError(reading), (reason) => `Error querying the agent: ${reason}`);
 }

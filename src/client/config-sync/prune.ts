@@ -2,7 +2,7 @@
 import { anyNamespace, defaultNamespace, foldNamespace, namespaceOf } from "../../domain/namespaces.ts";
 import { listAt, textAt } from "../../lib/text/json-path.ts";
 import type { AclBindingRule, AclLink, AclToken } from "../../wire/structs/acl.ts";
-import { StatusError } from "../http/errors.ts";
+import { unlessStatusError } from "../http/errors.ts";
 import type { HttpClient } from "../http/http-client.ts";
 import { HiddenContentError, readEntries } from "../sites/content.ts";
 import {
@@ -95,13 +95,11 @@ export function protectGrants(
 }
 
 /** Returns `undefined` if ACLs hide the list, or the servers cannot get it from another datacenter. */
-async function unlessRefused<T>(reading: Promise<T>): Promise<T | undefined> {
-  try {
-    return await reading;
-  } catch (error) {
-    if (error instanceof HiddenContentError || error instanceof StatusError) return undefined;
+function unlessHidden<T>(reading: Promise<T>): Promise<T | undefined> {
+  return unlessStatusError(reading).catch((error: unknown) => {
+    if (error instanceof HiddenContentError) return undefined;
     throw error;
-  }
+  });
 }
 
 async function readAclUsers(
@@ -128,7 +126,7 @@ async function readAclUsers(
   const inherit = (query: Elsewhere): Promise<readonly AclBindingRule[] | undefined> =>
     namespace === ""
       ? Promise.resolve([])
-      : unlessRefused(readBindingRules(client, { ...query, ns: defaultNamespace }));
+      : unlessHidden(readBindingRules(client, { ...query, ns: defaultNamespace }));
   const inherited = await inherit({});
   if (inherited === undefined) {
     doubts.push("the token cannot read the binding rules of the default namespace");
@@ -136,8 +134,8 @@ async function readAclUsers(
   rules.push(inherited ?? []);
 
   for (const dc of topology.datacenters.filter((name) => name !== topology.datacenter)) {
-    const tokens = await unlessRefused(readTokens(client, { dc }));
-    const lists = tokens && [await unlessRefused(readBindingRules(client, { dc })), await inherit({ dc })];
+    const tokens = await unlessHidden(readTokens(client, { dc }));
+    const lists = tokens && [await unlessHidden(readBindingRules(client, { dc })), await inherit({ dc })];
     if (lists?.includes(undefined) !== false) doubts.push(`local tokens in ${dc} may use it`);
     addTokens(tokens ?? [], ` in ${dc}`);
     rules.push(...(lists ?? []).filter((list) => list !== undefined));
@@ -149,7 +147,7 @@ async function readAclUsers(
   const sharing = (namespaces ?? []).filter(
     ({ ACLs }) => ACLs?.PolicyDefaults?.length || ACLs?.RoleDefaults?.length,
   );
-  const members = sharing.length > 0 ? await unlessRefused(readTokens(client, { ns: anyNamespace })) : [];
+  const members = sharing.length > 0 ? await unlessHidden(readTokens(client, { ns: anyNamespace })) : [];
   const samples = new Map(members?.map((token) => [namespaceOf(token), token.AccessorID]));
   for (const { Name, ACLs } of sharing) {
     const sample = samples.get(foldNamespace(Name));

@@ -25,6 +25,14 @@ export class StatusError extends ProconsulError {
   }
 }
 
+/** Returns `undefined` if the agent responds with an error status. Other failures still reject. */
+export function unlessStatusError<T>(request: Promise<T>): Promise<T | undefined> {
+  return request.catch((error: unknown) => {
+    if (error instanceof StatusError) return undefined;
+    throw error;
+  });
+}
+
 /** The response was missing or truncated: `Get "http://…": dial tcp …: connect: connection refused`. */
 export class TransportError extends ProconsulError {
   readonly code = "client-transport";

@@ -10,12 +10,12 @@ import {
   aclRead,
   aclUpdate,
 } from "../../../client/acl/store.ts";
-import { ClientUseError } from "../../../client/http/errors.ts";
+import { ClientUseError, unlessStatusError } from "../../../client/http/errors.ts";
 import type { HttpClient } from "../../../client/http/http-client.ts";
 import { boolFlag, listFlag, optionalStringFlag, stringFlag } from "../../../lib/go/flag-table.ts";
 import { quoteGo } from "../../../lib/go/quote.ts";
 import { connect, staleOption } from "../../client-flags.ts";
-import { unlessRefused, warnOfKeptOwner, withOwnerOf } from "../config-sync/by-hand.ts";
+import { warnOfKeptOwner, withOwnerOf } from "../config-sync/by-hand.ts";
 import { CommandFailure, defineCommand, orFail } from "../../command.ts";
 import { connectionFlags, printFlags } from "./flags.ts";
 import { policyIds, resolveIdPrefix } from "./ids.ts";
@@ -193,7 +193,7 @@ With -no-merge, omitted fields are cleared.`,
     const reading = aclRead(client, aclPolicies, { key });
     // A secondary datacenter forwards the write, even if it has not replicated the policy.
     const stored = await orFail(
-      flags["no-merge"] ? unlessRefused(reading) : reading,
+      flags["no-merge"] ? unlessStatusError(reading) : reading,
       (reason) => `Error reading policy ${quoteGo(key)}: ${reason}`,
     );
     const present = flags["no-merge"] ? undefined : stored;

@@ -1,6 +1,6 @@
 /** Lets other commands keep an object's owner, and warn that its file wins. Loads nothing else of `config sync`. */
 import { markKey, splitMark, withStoredMark } from "../../../client/config-sync/mark.ts";
-import { StatusError } from "../../../client/http/errors.ts";
+import { unlessStatusError } from "../../../client/http/errors.ts";
 import type { HttpClient } from "../../../client/http/http-client.ts";
 import { apiRoute } from "../../../client/http/route.ts";
 import type { JsonRecord } from "../../../client/json/shape.ts";
@@ -49,14 +49,6 @@ export function withOwnerOf<Row extends Described>(stored: Described, row: Row):
   return Description === typed ? row : { ...row, Description };
 }
 
-/** Returns `undefined` if the agent refuses a read, so that the write reports why. */
-export function unlessRefused<T>(reading: Promise<T>): Promise<T | undefined> {
-  return reading.catch((error: unknown) => {
-    if (error instanceof StatusError) return undefined;
-    throw error;
-  });
-}
-
 /** Adds the stored entry's mark to an entry that does not set the key. `owner` is the one that was added, or "". */
 export async function withStoredOwner(
   client: HttpClient,
@@ -65,7 +57,7 @@ export async function withStoredOwner(
   const [key, ns] = [entryKeyOf(entry), memberText(entry, "Namespace")];
   if (key.kind === "" || key.name === "") return { entry, owner: "" };
   const route = { ...apiRoute("GET /v1/config/{kind}/{name}", key), query: ns === "" ? {} : { ns } };
-  const stored = await unlessRefused(client.json(route));
+  const stored = await unlessStatusError(client.json(route));
   const owner = textAt(stored, "Meta", "external-source") === "" ? textAt(stored, "Meta", markKey) : "";
   if (owner === "") return { entry, owner };
 

@@ -11,13 +11,14 @@ import {
 import type { HttpClient } from "../../../client/http/http-client.ts";
 import type { JsonRecord } from "../../../client/json/shape.ts";
 import { markKey } from "../../../client/config-sync/mark.ts";
+import { unlessStatusError } from "../../../client/http/errors.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import { boolFlag, mapFlag } from "../../../lib/go/flag-table.ts";
 import { connect } from "../../client-flags.ts";
 import { CommandFailure, defineCommand, orFail } from "../../command.ts";
 import { fileSource, loadTextSource } from "../../data-source.ts";
 import type { CliHost } from "../../host.ts";
-import { unlessRefused, warnOfOwner } from "../config-sync/by-hand.ts";
+import { warnOfOwner } from "../config-sync/by-hand.ts";
 import { common, describe, parseIntentionArgs } from "./shared.ts";
 import { contradiction, memberText, requireSameNamespace } from "../../file-flags.ts";
 import { writeEach } from "../../write-each.ts";
@@ -217,7 +218,7 @@ export const intentionDeleteCommand = defineCommand({
     const old =
       typeof intentionRef === "string"
         ? undefined
-        : await orFail(unlessRefused(readIntention(client, intentionRef)), failure);
+        : await orFail(unlessStatusError(readIntention(client, intentionRef)), failure);
     await orFail(deleteIntention(client, intentionRef), failure);
     context.out("Intention deleted.");
     warnOfOwner(context, ownerOf(old));
