@@ -1,5 +1,6 @@
 /** Two owners live through changes by hand, a move and an offboarding. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
+import { startTestProxy } from "../support/test-proxy.ts";
 import {
   defaults,
   intentions,
@@ -60,6 +61,37 @@ test("a change by hand keeps the owner and warns, and the next sync undoes it", 
   ).not.toContain("Warning");
   expect(await world.apply(files, "shop")).toContain("1 to adopt");
   await world.apply({}, "shop", "-prune -allow-empty");
+});
+
+test("a deletion by hand warns of the owner, and needs no permission to read", async () => {
+  const files = {
+    "config/d.json": defaults("cache"),
+    "policies/cache.hcl": readRule,
+    "roles/cache.json": { Description: "a" },
+    "binding-rules/staff.json": [rule("cache")],
+  };
+  const deleteAll = async (flags: string): Promise<readonly boolean[]> => {
+    const warned: boolean[] = [];
+    for (const line of [
+      "config delete -kind=service-defaults -name=cache",
+      `acl binding-rule delete -id=${await idOf("GET acl/binding-rules")}`,
+      `acl role delete -id=${await idOf("GET acl/role/name/cache")}`,
+      `acl policy delete -id=${await idOf("GET acl/policy/name/cache")}`,
+    ]) {
+      const { exit, text } = await world.run(`${line} ${flags}`);
+      expect(exit, text).toBe(0);
+      warned.push(text.includes(warning));
+    }
+    return warned;
+  };
+  await world.apply(files, "shop");
+  expect(await deleteAll("")).toEqual([true, true, true, true]);
+
+  expect(await world.apply(files, "shop")).toContain("4 to create");
+  await using proxy = startTestProxy(world.url);
+  proxy.answer = (_, { method }) => (method === "GET" ? new Response("", { status: 403 }) : undefined);
+  expect(await deleteAll(`-http-addr=${proxy.url}`)).toEqual([false, false, false, false]);
+  expect(await world.apply(files, "shop", "-dry-run")).toContain("4 to create");
 });
 
 test("an empty mark releases an object, and a file's own mark gives no warning", async () => {

@@ -18,7 +18,7 @@ import { connectForList } from "../list-client.ts";
 import { CommandFailure, defineCommand, orFail, type CommandContext } from "../command.ts";
 import { fileSource, loadTextSource, parseSource, sourceName } from "../data-source.ts";
 import { formatFlag, printJson, isJsonWanted, jsonOnlyFormatFlag } from "../output/format.ts";
-import { warnOfOwner, withStoredOwner } from "./config-sync/by-hand.ts";
+import { readEntryOwner, warnOfDeletion, warnOfOwner, withStoredOwner } from "./config-sync/by-hand.ts";
 import { memberText, requireSameNamespace } from "../file-flags.ts";
 
 const common = { ...clientFlags, ...serverFlags, ...tenancyFlags };
@@ -222,12 +222,12 @@ export const configDeleteCommand = defineCommand({
     const named = memberText(entry, "Namespace");
     requireSameNamespace(context, [named]);
     const client = await connect({ ...context, flags: { ...flags, namespace: named || flags.namespace } });
-    const isGone = await orFail(
-      deleteEntry(client, entryKey, index),
-      (reason) => `Error deleting config entry ${shown(entryKey)}: ${reason}`,
-    );
+    const failure = (reason: string): string => `Error deleting config entry ${shown(entryKey)}: ${reason}`;
+    const owner = await orFail(readEntryOwner(client, entryKey), failure);
+    const isGone = await orFail(deleteEntry(client, entryKey, index), failure);
     if (!isGone) throw new CommandFailure(`Config entry not deleted: ${shown(entryKey)}`);
     context.out(`Config entry deleted: ${shown(entryKey)}`);
+    warnOfDeletion(context, owner);
     return 0;
   },
 });

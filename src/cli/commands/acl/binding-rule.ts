@@ -4,7 +4,6 @@ import { aclBindingRuleShape } from "../../../client/go/acl-shapes.ts";
 import {
   aclBindingRules,
   aclCreate,
-  aclDelete,
   aclFind,
   aclList,
   aclRulesOf,
@@ -20,7 +19,7 @@ import {
 } from "../../../lib/go/flag-table.ts";
 import { quoteGo } from "../../../lib/go/quote.ts";
 import { connect, staleOption } from "../../client-flags.ts";
-import { warnOfKeptOwner, withOwnerOf } from "../config-sync/by-hand.ts";
+import { deleteAclRow, warnOfDeletion, warnOfKeptOwner, withOwnerOf } from "../config-sync/by-hand.ts";
 import { CommandFailure, defineCommand, orFail } from "../../command.ts";
 import { connectionFlags, printFlags } from "./flags.ts";
 import { ruleIds, resolveIdPrefix } from "./ids.ts";
@@ -267,11 +266,12 @@ Tokens from earlier logins keep their permissions.`,
     if (id === "") throw new CommandFailure("Must specify the -id parameter");
     const client = await connect(context);
     const key = await keyOf(client, id);
-    await orFail(
-      aclDelete(client, aclBindingRules, key),
+    const owner = await orFail(
+      deleteAclRow(client, aclBindingRules, key),
       (reason) => `Error deleting binding rule ${quoteGo(key)}: ${reason}`,
     );
     context.out(`Binding rule ${quoteGo(key)} deleted successfully`);
+    warnOfDeletion(context, owner);
     return 0;
   },
 });

@@ -3,7 +3,6 @@ import type { AclPolicy, AclPolicyEntry } from "../../../client/acl/rows.ts";
 import { aclPolicyEntryShape, aclPolicyShape } from "../../../client/go/acl-shapes.ts";
 import {
   aclCreate,
-  aclDelete,
   aclFindNamed,
   aclList,
   aclPolicies,
@@ -15,7 +14,7 @@ import type { HttpClient } from "../../../client/http/http-client.ts";
 import { boolFlag, listFlag, optionalStringFlag, stringFlag } from "../../../lib/go/flag-table.ts";
 import { quoteGo } from "../../../lib/go/quote.ts";
 import { connect, staleOption } from "../../client-flags.ts";
-import { warnOfKeptOwner, withOwnerOf } from "../config-sync/by-hand.ts";
+import { deleteAclRow, warnOfDeletion, warnOfKeptOwner, withOwnerOf } from "../config-sync/by-hand.ts";
 import { CommandFailure, defineCommand, orFail } from "../../command.ts";
 import { connectionFlags, printFlags } from "./flags.ts";
 import { policyIds, resolveIdPrefix } from "./ids.ts";
@@ -230,11 +229,12 @@ Tokens and roles that link to it lose its permissions.`,
     if (id === "" && name === "") throw new CommandFailure("Must specify either the -id or -name parameters");
     const client = await connect(context);
     const key = await idOf(client, { id, name });
-    await orFail(
-      aclDelete(client, aclPolicies, key),
+    const owner = await orFail(
+      deleteAclRow(client, aclPolicies, key),
       (reason) => `Error deleting policy ${quoteGo(key)}: ${reason}`,
     );
     context.out(`Policy ${quoteGo(key)} deleted successfully`);
+    warnOfDeletion(context, owner);
     return 0;
   },
 });

@@ -1,21 +1,13 @@
 /** `acl role …`: named sets of policies and identities. */
 import type { AclRole } from "../../../client/acl/rows.ts";
 import { aclRoleShape } from "../../../client/go/acl-shapes.ts";
-import {
-  aclCreate,
-  aclDelete,
-  aclFind,
-  aclFindNamed,
-  aclList,
-  aclRoles,
-  aclUpdate,
-} from "../../../client/acl/store.ts";
+import { aclCreate, aclFind, aclFindNamed, aclList, aclRoles, aclUpdate } from "../../../client/acl/store.ts";
 import { ClientUseError } from "../../../client/http/errors.ts";
 import type { HttpClient } from "../../../client/http/http-client.ts";
 import { boolFlag, stringFlag } from "../../../lib/go/flag-table.ts";
 import { quoteGo } from "../../../lib/go/quote.ts";
 import { connect, staleOption } from "../../client-flags.ts";
-import { warnOfKeptOwner, withOwnerOf } from "../config-sync/by-hand.ts";
+import { deleteAclRow, warnOfDeletion, warnOfKeptOwner, withOwnerOf } from "../config-sync/by-hand.ts";
 import { CommandFailure, defineCommand, orFail } from "../../command.ts";
 import { connectionFlags, identityFlags, policyFlags, printFlags } from "./flags.ts";
 import {
@@ -257,11 +249,12 @@ Tokens that link to it lose its permissions.`,
       id === ""
         ? await orFail(keyOfName(client, name), (reason) => `Error determining role ID: ${reason}`)
         : await keyOf(client, id);
-    await orFail(
-      aclDelete(client, aclRoles, key),
+    const owner = await orFail(
+      deleteAclRow(client, aclRoles, key),
       (reason) => `Error deleting role ${quoteGo(key)}: ${reason}`,
     );
     context.out(`Role ${quoteGo(key)} deleted successfully`);
+    warnOfDeletion(context, owner);
     return 0;
   },
 });
