@@ -48,6 +48,8 @@ test("an assertion gets the lowercased node name and can use value and list clai
   expect(compileAssertion('value.node == "${node}"', "N1")(claims)).toBe(true);
   expect(compileAssertion('value.node == "${node}"', "n2")(claims)).toBe(false);
   expect(compileAssertion('"b" in list.groups and "c" not in list.groups', "n1")(claims)).toBe(true);
+  expect(compileAssertion('value.node != ""', "n1")(claims)).toBe(true);
+  expect(compileAssertion('value.absent != ""', "n1")(claims)).toBe(false);
   for (const text of ["value.x ==", "other == 1", "value.x == ${what}"]) {
     expect(() => compileAssertion(text, "n1")).toThrow(AssertionError);
   }

@@ -1,9 +1,10 @@
-/** Assertions on JWT claims: filter expressions in which `${node}` is the requesting node's name. */
+/** Assertions on JWT claims: selectors in which `${node}` is the requesting node's name. */
 import { HilError } from "../domain/hil/parse.ts";
 import { HilTemplate } from "../domain/hil/template.ts";
 import { TextBudget } from "../domain/hil/text-budget.ts";
-import { compileFilter } from "../wire/filter/compile.ts";
+import { compileExpression } from "../wire/filter/compile.ts";
 import { FilterError } from "../wire/filter/filter-error.ts";
+import { parseSelector } from "../wire/filter/selector.ts";
 import { list, map } from "../wire/schema/collections.ts";
 import { str } from "../wire/schema/scalars.ts";
 import { struct } from "../wire/schema/struct.ts";
@@ -26,7 +27,7 @@ export interface AssertedClaims {
 /** Compiles an assertion for a node. The name must not contain quotes or whitespace. Throws `AssertionError`. */
 export function compileAssertion(text: string, node: string): (claims: AssertedClaims) => boolean {
   try {
-    return compileFilter(filled(text, node), claims);
+    return compileExpression(parseSelector(filled(text, node)), claims, () => undefined);
   } catch (error) {
     if (!(error instanceof FilterError || error instanceof HilError)) throw error;
     throw new AssertionError(error.message, { cause: error });

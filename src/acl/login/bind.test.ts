@@ -1,9 +1,10 @@
 /** Tests validation and evaluation of binding rules. Messages were recorded from Consul 1.16.4. */
 import { expect, test } from "bun:test";
-import { AclBindingRule } from "../../wire/structs/acl.ts";
+import { AclAuthMethod, AclBindingRule } from "../../wire/structs/acl.ts";
 import { evaluateBindingRules, checkBindingRule } from "./bind.ts";
 import { ClaimIdentities, jwtSettings } from "./jwt-settings.ts";
 import { LoginError } from "./method-error.ts";
+import { loginNamespace } from "./namespace-rules.ts";
 
 const settings = jwtSettings({
   JWTValidationPubKeys: ["PEM"],
@@ -27,6 +28,7 @@ test.each<[Partial<AclBindingRule>, string]>([
   [{ Selector: "nope == 1" }, `${badSelector}Selector "nope" is not valid`],
   [{ Selector: "value == 1" }, `${badSelector}Invalid match operator "Equal" for selector "value"`],
   [{ Selector: "list.g == 1" }, `${badSelector}Invalid match operator "Equal" for selector "list.g"`],
+  [{ Selector: 'list.g != ""' }, `${badSelector}Invalid match operator "Not Equal" for selector "list.g"`],
   [{ BindName: "" }, "Invalid Binding Rule: no BindName is set"],
   [{ BindType: "" }, "Invalid Binding Rule: no BindType is set"],
   [{ BindType: "zz" }, 'Invalid Binding Rule: unknown BindType "zz"'],
@@ -90,6 +92,42 @@ test("rules whose selectors match give identities and roles", () => {
     NodeIdentities: [{ NodeName: "n-blue", Datacenter: "dc1" }],
   });
   expect(evaluateBindingRules([], ann, bindContext)).toEqual(none);
+});
+
+test.each([
+  ['value.a != ""', "pay"],
+  ['not value.a == ""', "pay"],
+  ['not (not value.a != "")', "pay"],
+  ['value.a != "guests" and value.a != ""', "pay"],
+  ['not (value.a == "guests" or value.a == "")', "pay"],
+  ['value.a != "" or "ops" in list.g', "pay"],
+  ['value.a == ""', "empty"],
+  ['not value.a != ""', "empty"],
+  ['not ("ops" in list.g or value.a != "")', "empty"],
+  ['value.a != "guests"', "pay empty absent"],
+  ['not value.a == "guests"', "pay empty absent"],
+  ['value.a not contains ""', "absent"],
+  ['value.a != "" or "a" not in value', "pay absent"],
+])("the selector %s admits: %s", (selector, admitted) => {
+  const logins = Object.entries({ pay: { a: "pay" }, empty: { a: "" }, absent: {} });
+  const matching = logins.filter(([, value]) => people.of({ value, list: {} }).matches(selector));
+  expect(matching.map(([name]) => name).join(" ")).toBe(admitted);
+});
+
+test("a missing claim leads neither to a namespace rule's namespace nor past the rule", () => {
+  const place = (Selector: string, value: Record<string, string>): string => {
+    const NamespaceRules = [
+      { Selector: "what.is.this == 1", BindNamespace: "later" },
+      { Selector, BindNamespace: "staff" },
+      { Selector: "", BindNamespace: "guests" },
+    ];
+    return loginNamespace(AclAuthMethod.make({ NamespaceRules }), people.of({ value, list: {} }));
+  };
+
+  expect(place('value.a != ""', { a: "pay" })).toBe("staff");
+  expect(place('value.a != ""', { a: "" })).toBe("guests");
+  expect(() => place('value.a != ""', {})).toThrow("its selector needs a missing claim");
+  expect(place('"a" in value and value.a != ""', {})).toBe("guests");
 });
 
 test("an invalid computed bind name fails the login and is reported", () => {

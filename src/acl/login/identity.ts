@@ -1,11 +1,11 @@
 /** The identity of a login for binding rules: selector fields and bind name variables. */
-import { compileExpression, type MatchGuard } from "../../wire/filter/compile.ts";
+import { compileExpression, compileFilter, type MatchGuard } from "../../wire/filter/compile.ts";
 import { FilterError } from "../../wire/filter/filter-error.ts";
 import type { Codec } from "../../wire/schema/codec.ts";
 import { list, map } from "../../wire/schema/collections.ts";
 import { str } from "../../wire/schema/scalars.ts";
 import { struct } from "../../wire/schema/struct.ts";
-import { parseFilter } from "../../wire/filter/parse.ts";
+import { parseSelector } from "../../wire/filter/selector.ts";
 
 /** The fields and variables available to an auth method's binding rules. */
 export interface BindingSchema {
@@ -22,10 +22,12 @@ export interface Identity {
   readonly variables: Readonly<Record<string, string>>;
   /** An invalid selector never matches; "" always matches. */
   matches(selector: string, guard?: MatchGuard): boolean;
+  /** As `matches`, but an absent claim satisfies `!= ""`. */
+  matchesAsFilter(selector: string): boolean;
 }
 
 type Compiled<T> =
-  | { readonly test: (fields: T, guard?: MatchGuard) => boolean }
+  | { readonly test: (fields: T, guard?: MatchGuard) => boolean; filter?: (fields: T) => boolean }
   | { readonly problem: string };
 
 /** Size of the compiled selector cache (FIFO eviction). */
@@ -60,6 +62,12 @@ export class IdentityFields<T> {
         const compiled = this.#compiled(selector);
         return "test" in compiled && compiled.test(fields, guard);
       },
+      matchesAsFilter: (selector) => {
+        const compiled = this.#compiled(selector);
+        if ("problem" in compiled) return false;
+        compiled.filter ??= selector === "" ? compiled.test : compileFilter(selector, this.#codec);
+        return compiled.filter(fields);
+      },
     };
   }
 
@@ -77,7 +85,7 @@ export class IdentityFields<T> {
     if (selector === "") return { test: () => true };
     try {
       let current: MatchGuard | undefined;
-      const test = compileExpression(parseFilter(selector), this.#codec, (text, pattern, regexp) =>
+      const test = compileExpression(parseSelector(selector), this.#codec, (text, pattern, regexp) =>
         current?.(text, pattern, regexp),
       );
       return {

@@ -13,9 +13,12 @@ import { LoginError } from "./method-error.ts";
 export function loginNamespace(method: AclAuthMethod, identity: Identity): string {
   if (namespaceOf(method) !== "") return namespaceOf(method);
   if (identity.namespace !== undefined) return checked(identity.namespace, "cannot map the namespace");
-  const rule = method.NamespaceRules?.find(({ Selector }) => identity.matches(Selector));
+  const rule = method.NamespaceRules?.find(({ Selector }) => identity.matchesAsFilter(Selector));
   if (rule === undefined) return "";
+
   const failed = "cannot compute BindNamespace";
+  // Skipping the rule would let a missing claim lead to another namespace, such as the default one.
+  if (!identity.matches(rule.Selector)) throw new LoginError(`${failed}: its selector needs a missing claim`);
   return checked(interpolateName(rule.BindNamespace, identity.variables, failed), failed);
 }
 
