@@ -200,6 +200,22 @@ test.each(["client-aes-unicode.pfx", "client-legacy-unicode.pfx"])(
   },
 );
 
+test.each(["client-aes-no-password.pfx", "client-legacy-no-password.pfx", "client-empty-password.pfx"])(
+  "%s opens without a password",
+  async (name) => {
+    const world = withCertificate(name, "AZURE_CERTIFICATE", "");
+    expect(await discoverAddresses(short, fakeCloudHost(world))).toHaveLength(3);
+
+    const intact = fixture(name);
+    const damaged = { ...world, files: { "/c": `${intact.slice(0, -8)}0000${intact.slice(-4)}` } };
+    for (const wrong of [damaged, withCertificate("client-aes.pfx", "AZURE_CERTIFICATE", "")]) {
+      expect(await rejection(discoverAddresses(short, fakeCloudHost(wrong)))).toThrow(
+        "or the password is wrong",
+      );
+    }
+  },
+);
+
 test("all pages are read despite throttling, an expiring token and a port in nextLink", async () => {
   const host = mockAzure({ pages: 4, tokenSeconds: 25, readIntervalSeconds: 10 });
   expect(await discoverAddresses(byTag, host)).toEqual(["10.0.0.1", "10.0.0.2", "10.0.0.3", "10.0.0.4"]);
