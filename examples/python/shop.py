@@ -4,6 +4,7 @@ docs/build/languages.md explains it.
 """
 
 import logging
+import os
 import signal
 import sys
 import time
@@ -26,9 +27,7 @@ log = logging.getLogger("shop")
 
 class Shop:
     def __init__(self, port):
-        self.consul = Consul(connections_timeout=5)
-        # A token from a file may end in a newline, whose error would quote it in the log.
-        self.consul.token = (self.consul.token or "").strip()
+        self.consul = connect()
         self.id = f"shop-{port}"
         self.port = port
         self.state = {}
@@ -142,6 +141,17 @@ class Shop:
 
     def leads(self):
         return not self.stopping.is_set() and time.monotonic() < self.lead_until
+
+
+def connect():
+    # The library reads only "true" as true, and lets any other value turn off TLS or verification.
+    ssl = os.getenv("CONSUL_HTTP_SSL", "").lower() in ("true", "t", "1")
+    https = os.getenv("CONSUL_HTTP_ADDR", "").lower().startswith("https://")
+    verify = os.getenv("CONSUL_HTTP_SSL_VERIFY", "").lower() not in ("false", "f", "0")
+    consul = Consul(scheme="https" if ssl or https else "http", verify=verify, connections_timeout=5)
+    # A token from a file may end in a newline, whose error would quote it in the log.
+    consul.token = (consul.token or "").strip()
+    return consul
 
 
 def watch(stop, query):

@@ -33,7 +33,9 @@ function parse(address: string, scheme: string): AgentAddress {
       ...parseAddress(address, scheme === "https"),
     };
   }
-  const text = baseUrlOf(address.includes("://") ? address : `${scheme}://${address}`);
+  // "http://" does not turn off TLS that the environment enabled.
+  const url = address.includes("://") ? address.replace(/^http:/iu, `${scheme}:`) : `${scheme}://${address}`;
+  const text = baseUrlOf(url);
   const { origin, hostname, port, protocol } = new URL(text);
   const defaultPort = protocol === "https:" ? "443" : "80";
   return {

@@ -14,6 +14,7 @@ import { Consul } from "../consul.ts";
 import { Exchange } from "../exchange.ts";
 import { freePortRun } from "../free-ports.ts";
 import { TransportError } from "../../client/http/errors.ts";
+import { addressesOf } from "./addresses.ts";
 
 const cleanups: (() => void)[] = [];
 afterEach(() => cleanups.splice(0).forEach((cleanup) => cleanup()));
@@ -173,4 +174,13 @@ test("verifies the agent's certificate, and presents its own", async () => {
   setVariable("CONSUL_CLIENT_KEY", keyFile);
   expect(await put()).toBe(true);
   expect(() => new Consul({ address: "127.0.0.1:8501", tls: { ca } })).toThrow("needs an https:// address");
+});
+
+test("CONSUL_HTTP_SSL also secures an http:// address of the environment, but no option", () => {
+  setVariable("CONSUL_HTTP_ADDR", "http://127.0.0.1:8501");
+  expect(addressesOf({})).toMatchObject([{ endpoint: { secure: false } }]);
+
+  setVariable("CONSUL_HTTP_SSL", "1");
+  expect(addressesOf({})).toMatchObject([{ origin: "https://127.0.0.1:8501", endpoint: { secure: true } }]);
+  expect(addressesOf({ address: "http://127.0.0.1:8500" })).toMatchObject([{ endpoint: { secure: false } }]);
 });

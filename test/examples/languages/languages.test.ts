@@ -182,3 +182,23 @@ test.concurrent.each(languages)(
   },
   slowMs,
 );
+
+test.concurrent.each(languages)(
+  "%s uses TLS if either CONSUL_HTTP_SSL or the address asks for it",
+  async (language) => {
+    const handshakeRecord = 0x16;
+    for (const [scheme, CONSUL_HTTP_SSL] of Object.entries({ http: "1", https: "false" })) {
+      let firstByte: number | undefined;
+      using agent = Bun.listen({
+        hostname: "127.0.0.1",
+        port: 0,
+        socket: { data: (_, bytes) => void (firstByte ??= bytes[0]) },
+      });
+      using shops = new Shops(builds);
+
+      await shops.start(language, { url: `${scheme}://127.0.0.1:${agent.port}`, token }, { CONSUL_HTTP_SSL });
+      expect(await shops.until("it sends", () => firstByte)).toBe(handshakeRecord);
+    }
+  },
+  slowMs,
+);

@@ -73,14 +73,24 @@ export class Shops implements Disposable {
     appendFileSync(this.#output, "");
   }
 
-  async start(language: Language, agent: { readonly url: string; readonly token: string }): Promise<Shop> {
+  async start(
+    language: Language,
+    agent: { readonly url: string; readonly token: string },
+    variables: Readonly<Record<string, string>> = {},
+  ): Promise<Shop> {
     const port = await freePortRun(1);
     const id = `shop-${port}`;
     const output = openSync(this.#output, "a");
     const child = spawn("sh", ["-c", `exec ${rowOf(language).start} ${port}`], {
       cwd: join(this.#builds, language),
       // The token ends in a newline, as one from a file does.
-      env: { ...process.env, ...javaEnv, CONSUL_HTTP_ADDR: agent.url, CONSUL_HTTP_TOKEN: `${agent.token}\n` },
+      env: {
+        ...process.env,
+        ...javaEnv,
+        ...variables,
+        CONSUL_HTTP_ADDR: agent.url,
+        CONSUL_HTTP_TOKEN: `${agent.token}\n`,
+      },
       stdio: ["ignore", output, "pipe"],
     });
     closeSync(output);

@@ -75,10 +75,12 @@ void main(String[] args) throws Exception {
 static Consul connect() {
     var address = System.getenv().getOrDefault("CONSUL_HTTP_ADDR", "127.0.0.1:8500");
     var scheme = System.getenv().getOrDefault("CONSUL_HTTP_SSL", "").matches("(?i)true|t|1") ? "https://" : "http://";
+    // "http://" does not turn off the TLS that CONSUL_HTTP_SSL asks for.
+    var url = address.contains("://") ? address.replaceFirst("(?i)^http://", scheme) : scheme + address;
     // A token from a file may end in a newline, whose error would quote it in the log.
     var token = System.getenv().getOrDefault("CONSUL_HTTP_TOKEN", "").strip();
     return Consul.builder()
-            .withUrl(address.contains("://") ? address : scheme + address)
+            .withUrl(url)
             .withTokenAuth(token)
             .withReadTimeoutMillis(5000)
             .build();
