@@ -29,3 +29,20 @@ test.each<[string, string, Record<string, FakeReply>, "writes" | "warns" | "fail
   expect([exit, sent.at(-1)?.method]).toEqual(result === "fails" ? [1, "GET"] : [0, "PUT"]);
   expect(stderr.startsWith("Warning")).toBe(result === "warns");
 });
+
+test.each([
+  ["services register -datacenter=dc1 -name=web", 0, /^$/u],
+  ["services register -datacenter=dc2 -name=web", 1, /^Cannot register a service in dc2/u],
+  ["acl set-agent-token -datacenter=dc1 default a", 0, /^$/u],
+  ["acl set-agent-token -datacenter=dc2 default a", 0, /^Warning: -datacenter is ignored/u],
+])("at an agent of dc1, %s exits with %d", async (line, code, message) => {
+  const { exit, sent, stderr } = await runFake(line.split(" "), {
+    respond: ({ method, target }) => {
+      if (method === "PUT") return {};
+      return target.startsWith("/v1/agent/services") ? services["/v1/agent/services"] : { status: 403 };
+    },
+  });
+
+  expect([exit, sent.some(({ method }) => method === "PUT")]).toEqual([code, code === 0]);
+  expect(stderr).toMatch(message);
+});

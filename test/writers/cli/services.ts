@@ -85,10 +85,10 @@ export const serviceRows: readonly CommandRow[] = [
     files: { "web.json": { service: { name: "NAME", namespace: "team" } } },
     changes: deregistered,
   },
+  { run: `services register ${there} -name=NAME`, seed: agentService, error, changes: {} },
   {
-    run: `services register ${there} -name=NAME-new`,
+    run: "services register -datacenter=dc1 -namespace=team -name=NAME-new",
     seed: agentService,
-    warning: "-datacenter is ignored",
     changes: {
       "dc1 service team/host-1/NAME-new": bareService,
       "dc1 agent-service team/NAME-new": { created: { ...bareService.created, Datacenter: "dc1" } },

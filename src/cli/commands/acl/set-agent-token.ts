@@ -14,6 +14,7 @@ import { quoteGo } from "../../../lib/go/quote.ts";
 import { clientFlags, clientOf, clientSettings, serverFlags } from "../../client-flags.ts";
 import { CommandFailure, defineCommand, orFail } from "../../command.ts";
 import { loadToken, sourceName } from "../../data-source.ts";
+import { warnOfOtherDatacenter } from "../../own-datacenter.ts";
 import { agentSecurity } from "../../../client/agent/security.ts";
 
 const uuidPattern = /^[\da-f-]{36}$/iu;
@@ -93,6 +94,7 @@ TYPE selects what the agent uses the token for:
       }
     }
 
+    await warnOfOtherDatacenter(context, client, "set a token");
     const set = setAgentToken(client, type, token);
     await orFail(set, (reason) => `Failed to set ACL token ${quoteGo(type)}: ${reason}`);
     context.out(`ACL token ${quoteGo(type)} set successfully`);

@@ -3,7 +3,7 @@ import { agentRegisterService } from "../../../client/agent/agent.ts";
 import type { JsonRecord } from "../../../client/json/shape.ts";
 import { clientFlags, connect, serverFlags, tenancyFlags } from "../../client-flags.ts";
 import { CommandFailure, defineCommand, orFail } from "../../command.ts";
-import { warnOfOtherDatacenter } from "../../own-datacenter.ts";
+import { requireOwnDatacenter } from "../../own-datacenter.ts";
 import { intFlag, listFlag, mapFlag, stringFlag, type FlagValues } from "../../../lib/go/flag-table.ts";
 import { readServiceFiles } from "./service-files.ts";
 import { contradiction } from "../../file-flags.ts";
@@ -118,7 +118,7 @@ others are registered, and the exit code is 1.`,
       args.length === 0 ? [single] : withFlags(await readServiceFiles(context, args, "name"), single);
 
     const client = await connect(context);
-    await warnOfOtherDatacenter(context, client, "register a service");
+    await requireOwnDatacenter(context, client, "register a service");
 
     return writeEach(context, registrations, async (registration) => {
       const name = String(registration["Name"]);
