@@ -59,11 +59,15 @@ export class Interrupts implements Disposable {
     return isGraceful;
   }
 
-  /** Returns the first interrupt, if a child died of a signal that `terminate` sends for it. Never SIGQUIT. */
+  /** The first interrupt, unless it is SIGQUIT: ending by that would write a core dump with the ACL token. */
+  get endSignal(): Exclude<InterruptSignal, "SIGQUIT"> | undefined {
+    return this.#cause === "SIGQUIT" ? undefined : this.#cause;
+  }
+
+  /** Returns `endSignal` if a child died of a signal that `terminate` sends for it. */
   causeOf(end: ChildEnd): InterruptSignal | undefined {
-    const cause = this.#cause;
-    // Ending by SIGQUIT would write a core dump with the ACL token.
-    if (cause === undefined || cause === "SIGQUIT" || end.kind !== "signal") return undefined;
+    const cause = this.endSignal;
+    if (cause === undefined || end.kind !== "signal") return undefined;
     return end.signal === signalNames[cause] || end.signal === signalNames.SIGTERM ? cause : undefined;
   }
 

@@ -167,7 +167,9 @@ describe("watch", () => {
 });
 
 /** Fake agent that grants every lock immediately and never changes. */
-function lockAgent(more: (request: SentRequest) => FakeReply | undefined = () => undefined): FakeWorld {
+function lockAgent(
+  more: (request: SentRequest) => FakeReply | Promise<FakeReply> | undefined = () => undefined,
+): FakeWorld {
   let session = "";
   return {
     respond: (request) => {
@@ -275,6 +277,26 @@ Cleanup succeeded
       exit: 2,
       stderr: "Error starting handler: exec: no children in this world\n",
     });
+  });
+
+  test.each([
+    { line: "lock p a", write: "acquire=", reply: { body: "false" } },
+    { line: "lock -child-exit-code=false p a", write: "acquire=", reply: { body: "false" } },
+    { line: "lock -child-exit-code=false p a", write: "acquire=", reply: undefined },
+    { line: "barrier p", write: "/v1/barrier/", reply: new Promise<FakeReply>(() => undefined) },
+  ])("$line ends by a signal that arrives while it waits (%#)", async ({ line, write, reply }) => {
+    const stop = new AbortController();
+    const world = lockAgent(({ target }) => {
+      if (target.startsWith("/v1/status/") && line.startsWith("barrier")) return { body: "true" };
+      if (!target.includes(write)) return undefined;
+      stop.abort();
+      return reply;
+    });
+
+    const { stderr, sent } = await runFake(line.split(" "), { ...world, interrupt: stop.signal });
+    expect(stderr).toEndWith("(ended by SIGINT)");
+    expect(sent.map(({ target }) => target)).toContain("/v1/session/destroy/s-1");
+    if (reply === undefined) expect(sent.some(({ target }) => target.includes("release=s-1"))).toBe(true);
   });
 
   test("forwards an interrupt, terminates the child and releases the lock", async () => {

@@ -27,7 +27,10 @@ The barrier then stays open until its key is deleted. To use it again, raise -ro
       withProgress(context.host, "Waiting at the barrier", () => wait.acquire(interrupts.stop)),
       (reason) => `Error waiting at the barrier: ${reason}`,
     );
-    if (opened === undefined) throw new CommandFailure("Interrupted or timed out before the barrier opened");
+    if (opened === undefined) {
+      const endedBy = interrupts.endSignal;
+      throw new CommandFailure("Interrupted or timed out before the barrier opened", { endedBy });
+    }
     await wait.release();
     return 0;
   },

@@ -131,7 +131,7 @@ happen before anyone else can acquire the lock. With -n the lock is a semaphore 
 token, if any, requires write access to the prefix. Proconsul servers grant the lock in order of arrival.
 
 If the child dies of a SIGTERM, SIGINT or SIGHUP that this command passed on, the command releases the lock and
-ends by that signal, except with -child-exit-code=false.`,
+ends by that signal, except with -child-exit-code=false. While it waits for the lock, it always ends by them.`,
   exitCodes: {
     0: "the child exited with 0 while the lock was held",
     1: "error, or the lock was not acquired",
@@ -153,23 +153,22 @@ ends by that signal, except with -child-exit-code=false.`,
       withProgress(context.host, "Waiting for the lock", () => lock.acquire(interrupts.stop)),
       (reason) => `Lock acquisition failed: ${reason}`,
     );
-    if (lost === undefined) {
-      throw new CommandFailure("Shutdown triggered or timeout during lock acquisition");
+    if (lost === undefined || interrupts.stop.aborted) {
+      if (lost !== undefined) await releaseLock(context, lock);
+      const endedBy = interrupts.endSignal;
+      throw new CommandFailure("Shutdown triggered or timeout during lock acquisition", { endedBy });
     }
 
     // The token is set even if empty, so that the child does not inherit that of an outer lock.
     const env = { CONSUL_LOCK_HELD: "true", PROCONSUL_LOCK_TOKEN: lock.token?.toString() ?? "" };
     const stdin = { kind: context.flags["pass-stdin"] ? "inherit" : "none" } as const;
-    let childEnd: ChildEnd | undefined;
-    if (interrupts.stop.aborted) context.err("Shutdown triggered during lock acquisition");
-    else {
-      const words = context.flags.shell ? shellJobWords(context.host, request.words) : request.words;
-      const end = await holdAndRun(context, { words, lost, env, stdin }, interrupts);
-      // After a pause of this process, the child's exit may be seen before the overdue deadline.
-      lock.checkDeadline();
-      if (lost.aborted) context.err(`Lock lost: ${messageOf(lost.reason)}`);
-      else childEnd = await childEndOf(end);
-    }
+    const words = context.flags.shell ? shellJobWords(context.host, request.words) : request.words;
+    const end = await holdAndRun(context, { words, lost, env, stdin }, interrupts);
+
+    // After a pause of this process, the child's exit may be seen before the overdue deadline.
+    lock.checkDeadline();
+    if (lost.aborted) context.err(`Lock lost: ${messageOf(lost.reason)}`);
+    const childEnd = lost.aborted ? undefined : await childEndOf(end);
 
     await releaseLock(context, lock);
     if (!context.flags["child-exit-code"]) return 0;
