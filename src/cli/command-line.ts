@@ -58,8 +58,10 @@ export interface CommandSyntax {
   readonly flags: FlagTable;
   /** Position of the child's name among the positional arguments, if the command line names a child. */
   readonly childAt?: number;
-  /** Position from which the positional arguments are data, and so may look like options. */
+  /** Position from which the positional arguments go to another command, and so may look like options. */
   readonly valuesAt?: number;
+  /** Stores an argument, which may be meant to look like an option. */
+  readonly storesArgument?: true;
   /** Also accepts options after the first argument. */
   readonly hasTrailingFlags?: boolean;
   /** Takes only options, and ignores other words as Consul does. Only a command that writes needs to say so. */

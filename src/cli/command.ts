@@ -31,7 +31,7 @@ export class CommandFailure extends ProconsulError {
     options: {
       readonly helpTo?: "stdout" | "stderr";
       readonly exitCode?: number;
-      readonly endedBy?: InterruptSignal;
+      readonly endedBy?: InterruptSignal | undefined;
     } = {},
   ) {
     super(message);
@@ -123,7 +123,9 @@ function refuseDropped(
   const hint = argumentHint({ table: syntax.flags, argv, rest: read.rest }) ?? dropped;
   const error = "Error: an option would be ignored, so nothing was changed.";
   const advice = "This command takes only options. Quote a value that has spaces.";
-  return [error, ...(syntax.ignoresArguments === true ? [advice] : []), hint].join("\n");
+  const lines = [error, ...(syntax.ignoresArguments === true ? [advice] : []), hint];
+  if (syntax.storesArgument === true) lines.push('To store it as data, put "--" before the first argument.');
+  return lines.join("\n");
 }
 
 function reportFlagError(
@@ -193,7 +195,8 @@ export function defineCommand<Table extends FlagTable>(definition: CommandDefini
         });
 
         // Only a warning: Consul ignores these words too, and scripts may rely on that.
-        if (!areArgsRead && read.rest.length > 0) err(ignoredWarning(read.rest.length, hint(0)));
+        const isIgnored = definition.ignoresArguments === true || !areArgsRead;
+        if (isIgnored && read.rest.length > 0) err(ignoredWarning(read.rest.length, hint(0)));
         return exitCode;
       } catch (error) {
         if (!(error instanceof CommandFailure)) throw error;

@@ -16,7 +16,7 @@ test.each([
   ["maint -enable -- -service=web", "/v1/agent/maintenance"],
   ["maint -enable -- false", "/v1/agent/maintenance"],
   ["maint -enable -reason=right now -- -service=web", "/v1/agent/maintenance"],
-  ["kv put args -token=a", "/v1/kv/args"],
+  ["kv put -- args -token=a", "/v1/kv/args"],
   ["kv put -- -cas -flags=1", "/v1/kv/-cas"],
   ["kv delete -recurse false", "/v1/kv/false"],
   ["kv delete -- -recurse", "/v1/kv/-recurse"],
@@ -35,7 +35,8 @@ test.each([
 
 test.each([
   "kv add count -1",
-  "queue push jobs -token=a",
+  "queue push jobs -5",
+  "queue push -- jobs -token=a",
   "queue run jobs ./work -verbose",
   "connect envoy -sidecar-for=web -- -address",
   "sites each members -token=a",
@@ -63,6 +64,10 @@ test.each([
   ["intention create web -deny", "move -deny"],
   ["kv sync dir -dry-run", "move -dry-run"],
   ["acl set-agent-token agent -token=s3cret", "move -token"],
+  ["kv put key -token=s3cret", "move -token"],
+  ["kv put key --token s3cret", 'put "--" before'],
+  ["kv put key –token=s3cret", "is not a hyphen"],
+  ["queue push jobs -delay=1h", 'put "--" before'],
   ["lock –n=2 jobs ./run", "is not a hyphen"],
 ])("%s fails before it writes", async (line, hint) => {
   const { exit, sent, files, stderr } = await runFake(line.split(" "), agent);
@@ -77,7 +82,12 @@ test.each(["-enable", "-disable"])("maint %s api does not select the whole node"
   expect([exit, sent, stderr]).toEqual([1, [], expect.stringContaining("-service=ID")]);
 });
 
-test("every command that writes refuses its options after a word, unless they are data", async () => {
+test("maint warns of a switch's value that it ignores", async () => {
+  const { exit, stderr } = await runFake(["maint", "-enable", "true"], agent);
+  expect([exit, stderr]).toEqual([0, expect.stringMatching(/^Warning: the last word.*-enable=true/su)]);
+});
+
+test("every command that writes refuses its options after a word, unless it passes them on", async () => {
   const exempt: string[] = [];
   for (const { name, load } of registry) {
     const page = (await load())?.page;
@@ -87,7 +97,5 @@ test("every command that writes refuses its options after a word, unless they ar
     else expect((await runFake([...name.split(" "), "a", `-${flag}`])).stderr, name).toStartWith(refusal);
   }
 
-  expect(exempt.join(", ")).toBe(
-    "cluster join, connect envoy, exec, kv put, lock, queue push, queue run, sites each",
-  );
+  expect(exempt.join(", ")).toBe("cluster join, connect envoy, exec, lock, queue run, sites each");
 });

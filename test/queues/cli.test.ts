@@ -278,7 +278,6 @@ describe("queue run -follow", () => {
 });
 
 test.each([
-  ["push q -delay=5s", '"q/1"', "the item looks like an option.\nOptions must precede"],
   ["retry -all q/00000000000000000042", "0", "is the key of an item, not a queue. Omit -all."],
   ["status q", "[]", "No queue at or below q/ has items or settings."],
   ["status", "[]", "No queue has items or settings."],

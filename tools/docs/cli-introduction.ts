@@ -22,6 +22,8 @@ what this page says about a [command](#commands).
 - Flags go after the command and before its arguments. \`--\` ends the flags.
 - A command that takes no arguments ignores stray ones with a warning. A command that writes fails instead if that would
   drop one of its flags, as in \`-reason=kernel update -service=web\` or \`-local false\`.
+- A command that writes also fails if an argument is one of its own flags, as in \`kv put KEY -token=SECRET\`. To store
+  such a value, write \`kv put -- KEY VALUE\`. Values such as \`-5\` and \`-Xmx1g\` need no \`--\`.
 - You can repeat a flag if its description says so.
 - In \`lock\`, \`queue run\`, \`watch\` and \`exec\`, all words after the child's name belong to the child, including \`-h\`
   and \`--\`. One \`--\` may precede that name. \`connect envoy\` passes the words after \`--\` to Envoy.

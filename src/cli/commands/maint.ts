@@ -66,7 +66,6 @@ function refuseServiceWord(context: {
 }): void {
   const { enable, disable, reason, service } = context.flags;
   if (!(enable || disable) || reason !== "" || service !== "") return;
-  // Reading the arguments ends the warning about ignored words.
   const [word = ""] = context.args;
   if (word === "" || word.startsWith("-") || /^(?:true|false)$/iu.test(word)) return;
   throw new CommandFailure(

@@ -16,7 +16,8 @@ export function argumentHint(line: SplitLine): string | undefined {
 
 /** Returns a sentence about the mistake if one argument is a misplaced or misspelled flag of the table. */
 export function optionHint(table: FlagTable, word: string): string | undefined {
-  return /^\p{Pd}/u.test(word) ? argumentHint({ table, argv: [word], rest: [word] }) : undefined;
+  const line = { table, argv: [word], rest: [word] };
+  return typographicDash(line) ?? lateFlag(line);
 }
 
 function typographicDash({ table, rest }: SplitLine): string | undefined {

@@ -114,6 +114,8 @@ describe("kv put", () => {
     { argv: ["a", "@f"], target: "/v1/kv/a", body: "from file" },
     { argv: ["--", "a", "-x"], target: "/v1/kv/a", body: "-x" },
     { argv: ["-cas", "-modify-index=9", "a", "v"], target: "/v1/kv/a?cas=9", body: "v" },
+    { argv: ["-modify-index=9", "a", "v"], target: "/v1/kv/a?cas=9", body: "v" },
+    { argv: ["-modify-index=0", "a", "v"], target: "/v1/kv/a?cas=0", body: "v" },
   ])("$argv", async ({ argv, target, body }) => {
     const world = { ...accepted, stdin: "from stdin", files: { f: "from file" } };
     const outcome = await runFake(["kv", "put", ...argv], world);
@@ -132,6 +134,14 @@ describe("kv put", () => {
     {
       argv: ["-acquire", "a", "v"],
       stderr: "Error! Missing -session (required with -acquire and -release)\n",
+    },
+    {
+      argv: ["-acquire", "-session=s", "-modify-index=1", "a", "v"],
+      stderr: "Error! Cannot combine -cas or -modify-index with -acquire or -release\n",
+    },
+    {
+      argv: ["-release", "-session=s", "-cas", "a", "v"],
+      stderr: "Error! Cannot combine -cas or -modify-index with -acquire or -release\n",
     },
     { argv: [], stderr: "Error! Missing KEY argument\n" },
     { argv: ["a", "b", "c"], stderr: "Error! Too many arguments (expected 1 or 2, got 3)\n" },
@@ -340,17 +350,9 @@ test("kv put -ttl asks only the agent before it writes, and rejects a TTL below 
   });
 });
 
-test.each([
-  [
-    "-ttl=30s",
-    "Warning: the value looks like an option.\nOptions must precede the arguments: move -ttl before them.\n",
-  ],
-  ["-5", ""],
-  ["-Xmx=1g", ""],
-  ["text=“a", ""],
-])("kv put stores %s, and warns only if it is one of its own flags", async (value, stderr) => {
+test.each(["-5", "-Xmx=1g", "ttl=30s", "text=“a", "-Dtext=“a"])("kv put stores %s", async (value) => {
   const outcome = await runFake(["kv", "put", "a", value], replying("true"));
-  expect(outcome).toMatchObject({ exit: 0, stderr, sent: [{ target: "/v1/kv/a", body: value }] });
+  expect(outcome).toMatchObject({ exit: 0, stderr: "", sent: [{ target: "/v1/kv/a", body: value }] });
 });
 
 test("kv get -detailed shows the expiry time of a key with a TTL", async () => {

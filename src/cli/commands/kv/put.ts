@@ -2,17 +2,10 @@
 import { requireProconsul } from "../../../client/agent/consul-agent.ts";
 import { kvPut, type KvCondition } from "../../../client/kv/kv.ts";
 import { unreachable } from "../../../lib/assert.ts";
-import { optionHint } from "../../../lib/go/flag-hints.ts";
 import { clientFlags, connect, serverFlags, tenancyFlags } from "../../client-flags.ts";
-import { CommandFailure, defineCommand, orFail } from "../../command.ts";
+import { CommandFailure, defineCommand, orFail, type CommandContext } from "../../command.ts";
 import { loadDataSource, textOfSource } from "../../data-source.ts";
-import {
-  boolFlag,
-  optionalDurationFlag,
-  stringFlag,
-  uintFlag,
-  type FlagValues,
-} from "../../../lib/go/flag-table.ts";
+import { boolFlag, optionalDurationFlag, stringFlag, uintFlag } from "../../../lib/go/flag-table.ts";
 import { fromBase64 } from "./text.ts";
 import { millisecondNs } from "../../../lib/duration.ts";
 
@@ -23,7 +16,7 @@ const flags = {
   cas: boolFlag("Write only if the key has the -modify-index given; with 0, only if there is no such key."),
   flags: uintFlag("Number to store with the key; its meaning is up to you."),
   base64: boolFlag("DATA is Base64-encoded; store the decoded value."),
-  "modify-index": uintFlag("ModifyIndex that the key must have, together with -cas."),
+  "modify-index": uintFlag("ModifyIndex that the key must have. Implies -cas."),
   session: stringFlag("Session to hold the key with, for -acquire and -release."),
   ttl: optionalDurationFlag(
     "Delete the key after this time, such as 30s. A later write without -ttl makes it permanent. Requires Proconsul.",
@@ -33,8 +26,13 @@ const flags = {
   release: boolFlag("Unlock the key that the -session given holds."),
 };
 
-function condition(values: FlagValues<typeof flags>): KvCondition {
-  if (values.cas) return { kind: "cas", modifyIndex: values["modify-index"] };
+function condition({ flags: values, isGiven }: CommandContext<typeof flags>): KvCondition {
+  const isCas = values.cas || isGiven("modify-index");
+  if (isCas && (values.acquire || values.release)) {
+    throw new CommandFailure("Error! Cannot combine -cas or -modify-index with -acquire or -release");
+  }
+
+  if (isCas) return { kind: "cas", modifyIndex: values["modify-index"] };
   if (values.acquire) return { kind: "acquire", session: values.session };
   if (values.release) return { kind: "release", session: values.session };
   return { kind: "always" };
@@ -68,7 +66,7 @@ const successes: Readonly<Record<KvCondition["kind"], string>> = {
 export const kvPutCommand = defineCommand({
   usage: "kv put [options] KEY [DATA]",
   writes: "cluster",
-  valuesAt: 1,
+  storesArgument: true,
   about: `Writes the value of a key.
 
     $ {program} kv put redis/maxconns 5
@@ -103,7 +101,7 @@ the value is empty.`,
     }
     const ttlMs = values.ttl === undefined ? undefined : Number(values.ttl) / millisecondNs;
     if (ttlMs !== undefined && ttlMs < 1) throw new CommandFailure("Error! -ttl must be at least 1ms");
-    const wanted = condition(values);
+    const wanted = condition(context);
 
     const client = await connect(context);
     if (ttlMs !== undefined) {
@@ -120,9 +118,6 @@ the value is empty.`,
     if (refused !== undefined) throw new CommandFailure(refused);
     context.out(`Success! ${successes[wanted.kind]}: ${key}`);
 
-    // Only a warning: Consul stores such a value too.
-    const hint = optionHint(flags, data);
-    if (hint !== undefined) context.err(`Warning: the value looks like an option.\n${hint}`);
     if (host.stderr.isTerminal === true && args.length === 1 && /[^=]=[^=]/u.test(key)) {
       context.err(
         `Hint: "=" is part of this key, and its value is empty. To set a value: ${host.programName} kv put KEY VALUE`,

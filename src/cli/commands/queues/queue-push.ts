@@ -1,7 +1,6 @@
 /** `queue push`. */
 import { kvSequence } from "../../../client/kv/counters.ts";
 import { queuePrefix } from "../../../client/queues/queue-claim.ts";
-import { optionHint } from "../../../lib/go/flag-hints.ts";
 import { durationFlag } from "../../../lib/go/flag-table.ts";
 import { connect } from "../../client-flags.ts";
 import { CommandFailure, defineCommand } from "../../command.ts";
@@ -18,7 +17,7 @@ const pushFlags = {
 export const queuePushCommand = defineCommand({
   usage: "queue push [options] PREFIX DATA",
   writes: "cluster",
-  valuesAt: 1,
+  storesArgument: true,
   about: `Appends an item to the work queue at a KV prefix, and prints its key.
 
     $ {program} queue push images a.png
@@ -43,8 +42,6 @@ DATA may be a file, marked by "@", or "-" for standard input. Requires Proconsul
       explain,
     });
     context.out(key);
-    const hint = optionHint(pushFlags, data);
-    if (hint !== undefined) context.err(`Warning: the item looks like an option.\n${hint}`);
     return 0;
   },
 });

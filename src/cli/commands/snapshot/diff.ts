@@ -20,7 +20,7 @@ export const snapshotDiffCommand = defineVerdictCommand({
     $ {program} snapshot diff monday.snap tuesday.snap
     $ {program} snapshot diff -prefix=app/ -show-values monday.snap
 
-Without NEW, compares with the cluster, which with ACLs requires a management token.
+Without NEW, compares with the cluster, which with ACLs requires acl:write.
 
 Raft indexes, tombstones and network coordinates do not count. Compares all namespaces, unless -namespace selects one.`,
   exitCodes: { 0: "nothing differs", 1: "something differs", 2: "error" },

@@ -76,8 +76,9 @@ export const snapshotRestoreCommand = defineCommand({
     $ {program} snapshot restore backup.snap
 
 Intended for disaster recovery into a fresh cluster. A restore that fails because the leader was interrupted
-may still take effect. With ACLs enabled, requires a management token. It replaces all namespaces, and
-so refuses to run while CONSUL_NAMESPACE selects one other than the default.
+may still take effect. With ACLs enabled, requires acl:write; restore a snapshot without ACLs with a
+management token, so that one remains. A restore replaces all namespaces, and so refuses to run while
+CONSUL_NAMESPACE selects one other than the default.
 
 A rebuilt cluster raises its index by 100,000,000, so that fencing tokens keep rising. If the lost cluster's
 index may have risen by more since the backup, pass a larger -raise-index-by. An index cannot be lowered again.

@@ -95,7 +95,7 @@ ACLs.
     $ {program} snapshot save backup.snap
     $ {program} snapshot save -stale backup.snap
 
-With ACLs enabled, requires a management token. Without a leader, -stale takes the snapshot from any server.`,
+With ACLs enabled, requires acl:write. Without a leader, -stale takes the snapshot from any server.`,
   flags: {
     ...clientFlags,
     ...serverFlags,

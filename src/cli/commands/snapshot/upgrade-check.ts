@@ -40,7 +40,7 @@ export const upgradeCheckCommand = defineVerdictCommand({
 
 Run it with the new program before you upgrade the first server. It restores a snapshot into this program's
 state machine, saves it again, and reports what was refused, dropped or changed. Without FILE, it takes the
-snapshot from the cluster, which with ACLs requires a management token. It changes nothing.`,
+snapshot from the cluster, which with ACLs requires acl:write. It changes nothing.`,
   exitCodes: {
     0: "all data is kept",
     1: "data would be lost or refused, or the configuration is invalid",
