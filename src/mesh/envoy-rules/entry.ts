@@ -1,7 +1,9 @@
 /**
- * Finds the settings of a config entry that Consul accepts and Envoy refuses. Writes are rejected for them. Entries
+ * Finds the settings of a config entry that Consul accepts and Envoy cannot serve. Writes are rejected for them. Entries
  * that are already stored, replicated or in `config_entries.bootstrap` still load.
  */
+import { isPort } from "../../wire/definitions/port-rules.ts";
+import { exposeProblems } from "../../wire/definitions/service-rules.ts";
 import type { ServiceRoute } from "../../wire/structs/config/chain.ts";
 import type { UpstreamConfig } from "../../wire/structs/config/defaults.ts";
 import type { ConfigEntry } from "../../wire/structs/config/entry.ts";
@@ -63,6 +65,12 @@ function targetProblems({ Services }: { readonly Services: readonly RouteTarget[
 }
 
 function listenerProblems(entry: ConfigEntry): Problems {
+  if (entry.Kind === "service-defaults" || entry.Kind === "proxy-defaults") {
+    const ports = inEach("Expose.Paths", entry.Expose.Paths, ({ LocalPathPort: port }) =>
+      isPort(port) ? [] : [`invalid LocalPathPort: ${port}`],
+    );
+    return [...exposeProblems(entry), ...ports];
+  }
   if (entry.Kind === "jwt-provider") return jwtProviderProblems(entry);
   if (entry.Kind === "http-route") return httpRouteProblems(entry);
   if (entry.Kind === "service-router") return inEach("Route", entry.Routes, routeProblems);

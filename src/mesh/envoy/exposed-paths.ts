@@ -2,6 +2,7 @@
 import { DecodeError } from "../../lib/errors.ts";
 import type { CheckType } from "../../wire/definitions/check.ts";
 import type { ConnectProxyConfig } from "../../wire/definitions/proxy.ts";
+import { isL7Protocol } from "../chain/entries.ts";
 import type { SidecarState } from "../proxy-state.ts";
 import { proxyFilter } from "./filters.ts";
 import type { ProxyContext } from "./context.ts";
@@ -23,7 +24,9 @@ export function exposedPaths(state: SidecarState, context: ProxyContext): Expose
   const paths = [...(expose.Paths ?? []), ...ofChecks].map((path) => {
     const port = path.LocalPathPort;
     const name = port === ownPort ? localCluster : `exposed_cluster_${port}`;
-    return { path, name, port, protocol: path.Protocol === "" ? "http" : path.Protocol };
+    // Stored entries may have any protocol, and a TCP proxy would expose the whole port.
+    const protocol = path.Protocol.toLowerCase();
+    return { path, name, port, protocol: isL7Protocol(protocol) ? protocol : "http" };
   });
   return {
     cluster: paths

@@ -21,12 +21,16 @@ test.each([
   expect(Bun.inspect(resourcesOf(sidecarState(changes)), { depth: 30 })).toContain(address);
 });
 
-test.each(["http", "http2"])("an exposed path reaches its local port over %s", (Protocol) => {
+test.each([
+  ...["", "http", "HTTP", "https", "tcp"].map((protocol) => [protocol, false] as const),
+  ...["http2", "HTTP2", "grpc"].map((protocol) => [protocol, true] as const),
+])("the protocol %p exposes only its path, over HTTP/2: %p", (Protocol, isHttp2) => {
   const Paths = [{ Path: "/m", ListenerPort: 21_501, LocalPathPort: 9102, Protocol, ParsedFromCheck: false }];
-  const { cluster } = resourcesOf(
+  const { cluster, listener } = resourcesOf(
     sidecarState({ proxy: sidecarProxy({ Expose: { Checks: false, Paths } }) }),
   );
-  expect(Bun.inspect(cluster, { depth: 30 }).includes("http2")).toBe(Protocol === "http2");
+  expect(Bun.inspect(listener, { depth: 30 })).toContain('path: "/m"');
+  expect(Bun.inspect(cluster, { depth: 30 }).includes("http2")).toBe(isHttp2);
 });
 
 const dualStack = { address: "::", ipv4Compat: true };

@@ -178,7 +178,7 @@ function boundAddress({
   return `${host.includes(":") ? `[${host}]` : host}:${port}`;
 }
 
-function exposeProblems({ Expose: expose }: ConnectProxyConfig): string[] {
+export function exposeProblems({ Expose: expose }: Pick<ConnectProxyConfig, "Expose">): string[] {
   const problems: string[] = [];
   const ports = new Set<number>();
   for (const { Path: path, ListenerPort: port, Protocol: protocol } of expose.Paths ?? []) {

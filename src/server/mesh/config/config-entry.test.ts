@@ -54,6 +54,25 @@ function write(server: Server, json: JsonObject, cas?: number): Promise<boolean>
 
 const web = { Kind: "service-defaults", Name: "web", Protocol: "HTTP" } as const;
 
+test.each([
+  { Kind: "service-defaults", Name: "web" },
+  { Kind: "proxy-defaults", Name: "global" },
+])("$Kind gets a registration's rules for exposed paths", async (entry) => {
+  const path = { Path: "/a", ListenerPort: 21_500, LocalPathPort: 80 };
+  const expose = (...Paths: JsonObject[]): Promise<boolean> =>
+    write(open(), { ...entry, Meta: { "consul-a.b/c": "d" }, Expose: { Paths } });
+  expect(await expose(path, { ...path, ListenerPort: 21_501, Protocol: "HTTP2" })).toBe(true);
+
+  const refused: readonly [JsonObject[], string][] = [
+    [[path, { ...path, Path: "/b" }], "duplicate listener ports"],
+    [[{ ...path, Protocol: "tcp" }], "protocol 'tcp' not supported"],
+    [[{ ...path, Path: "" }], "empty path"],
+    [[{ ...path, ListenerPort: 0 }], "invalid listener port"],
+    [[{ ...path, LocalPathPort: 65_536 }], "invalid LocalPathPort"],
+  ];
+  for (const [paths, text] of refused) expect(await rejection(expose(...paths))).toThrow(text);
+});
+
 describe("config entries", () => {
   test("are looked up case-insensitively and support check-and-set", async () => {
     const server = open();
