@@ -81,7 +81,7 @@ function dataSamples(ids: Ids): Readonly<Record<string, Sample>> {
     "/v1/catalog/node-services/{node}": by("Service", "both"),
     "/v1/health/service/{service}": by("Node.Node"),
     "/v1/health/connect/{service}": by("Node.Node"),
-    "/v1/health/connect/{service}?tag": { at: "web", always: "index=1" },
+    "/v1/health/connect/{service}?tag": { at: "web" },
     "/v1/health/ingress/{service}": by("Node.Node"),
     "/v1/health/checks/{service}": by("Node"),
     "/v1/health/node/{node}": by("CheckID", "both"),

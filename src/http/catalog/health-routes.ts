@@ -4,11 +4,7 @@ import { parseGoBool } from "../../lib/go/bool.ts";
 import { healthApi } from "../../wire/api/catalog.ts";
 import { healthServicesCache } from "../../wire/rpc/cache-types.ts";
 import type { ByteString } from "../../lib/bytes/byte-string.ts";
-import {
-  CheckServiceNode,
-  TimedCheckServiceNode,
-  type ServiceSpecificRequest,
-} from "../../wire/structs/catalog.ts";
+import { CheckServiceNode, TimedCheckServiceNode } from "../../wire/structs/catalog.ts";
 import { callCached, serviceArgs } from "./discovery.ts";
 import { withLists } from "../../wire/summaries/lists.ts";
 import { isActive, isHealthy, selectUsable, type FlooredInstances } from "../../wire/summaries/healthy.ts";
@@ -51,7 +47,8 @@ async function instances(
   const isWan = usesWan(context, args.Datacenter);
   const found = passing ? await usableInstances(context, reply) : (reply.Nodes ?? []);
   return listResponse(request, context, {
-    shared: appliesMeshTags(args) ? await taggedInstances(context, found, args.ServiceTags ?? []) : found,
+    shared:
+      args.Connect && args.TagFilter ? await taggedInstances(context, found, args.ServiceTags ?? []) : found,
     variant: (isWan ? "wan" : "lan") + timedVariant(request),
     headers: { ...metaHeaders(reply), ...cacheHeaders, ...floor },
     write: (writer, row) => codec.writeJson(writer, withLists(isWan ? translateInstance(row) : row)),
@@ -67,12 +64,7 @@ function usableInstances(context: HttpContext, reply: FlooredInstances): Instanc
   );
 }
 
-/** Servers ignore the tags of a mesh lookup. Consul's agents apply them to the queries that they serve by streaming. */
-function appliesMeshTags(args: ServiceSpecificRequest): boolean {
-  if (!args.Connect || !args.TagFilter) return false;
-  return (args.UseCache || args.MinQueryIndex > 0) && args.Source.Node === "" && !args.MergeCentralConfig;
-}
-
+/** Applies the tags of a mesh lookup, which servers ignore. A terminating gateway lacks the tags of its services. */
 function taggedInstances(
   context: HttpContext,
   all: Instances,
@@ -80,7 +72,10 @@ function taggedInstances(
 ): Instances | Promise<Instances> {
   const hasTags = tagMatcher(tags);
   return renderOnce(context, [all, `tags ${JSON.stringify(tags)}`], () =>
-    filterSliced(all, ({ Service }) => Service !== null && hasTags(Service)),
+    filterSliced(
+      all,
+      ({ Service }) => Service !== null && (Service.Kind === "terminating-gateway" || hasTags(Service)),
+    ),
   );
 }
 

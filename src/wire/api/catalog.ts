@@ -253,9 +253,7 @@ export const healthApi = keylessArea("Health", "Health checks and service health
       summary: "Lists the mesh-capable instances of a service with their nodes and checks.",
       query: {
         ...healthy,
-        tag: texts(
-          "Selects by the tags of the proxy, but only with `index` or `cached`, and without `near` or `merge-central-config`. Prefer `filter`.",
-        ),
+        tag: texts("Selects by the tags of the proxy. Terminating gateways always match."),
       },
       response: list(CheckServiceNode),
     },
