@@ -461,3 +461,30 @@ test("a cached token of a deleted namespace has no say in the next one of that n
   expect(await admin.send("PUT agent/service/register", { Name: "web" })).toStartWith("200");
   expect(await former.send("PUT agent/service/deregister/web")).toStartWith("403");
 });
+
+test("acl explain finds the services and checks that the real request finds", async () => {
+  const admin = await administratorOf("explained");
+  const Check = { CheckID: "health", TTL: "1h" };
+  await root.json("PUT agent/service/register", { ID: "one", Name: "payroll", Check });
+  await root.json("PUT agent/check/register", { ID: "disk", Name: "disk", TTL: "1h" });
+  await admin.json("PUT agent/service/register", { ID: "one", Name: "cart", Check });
+  const user = await admin.withNewToken({ ServiceIdentities: [{ ServiceName: "cart" }] });
+  const explain = (caller: ApiCaller, path: string): Promise<unknown> =>
+    caller.json(`GET acl/explain?method=PUT&path=${encodeURIComponent(`/v1/${path}`)}`);
+
+  for (const path of ["agent/check/pass/health?", "agent/service/maintenance/one?enable=false"]) {
+    const allowed = (Name: string): object => ({ Allowed: "yes", Rights: [{ Name }] });
+    await user.json(`PUT ${path}`);
+    expect(await explain(user, path)).toMatchObject(allowed("cart"));
+    expect(await explain(root, path)).toMatchObject(allowed("payroll"));
+    expect(await explain(root, `${path}&ns=explained`)).toMatchObject(allowed("cart"));
+    expect(await user.send(`PUT ${path}&ns=default`)).toStartWith("404");
+    expect(JSON.stringify(await explain(user, `${path}&ns=default`))).not.toContain("payroll");
+  }
+
+  expect(await user.send("PUT agent/check/pass/disk")).toContain("node:write");
+  expect(await explain(user, "agent/check/pass/disk")).toMatchObject({
+    Allowed: "no",
+    Rights: [{ Right: "node:write" }],
+  });
+});

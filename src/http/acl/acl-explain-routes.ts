@@ -6,13 +6,15 @@
  */
 import * as codes from "../../domain/errors/codes.ts";
 import { normalizeSecret, type Access } from "../../acl/access.ts";
-import { needs, type RuleAuthorizerInput } from "../../acl/rules/authorizer.ts";
+import { isStranger } from "../../acl/authorizer.ts";
+import { needs, ruleAuthorizerSliced, type RuleAuthorizerInput } from "../../acl/rules/authorizer.ts";
 import { isPlain } from "../../acl/rules/blocks.ts";
 import { explainIn } from "../../acl/rules/explain.ts";
 import type { PolicyRules } from "../../acl/rules/rule-set.ts";
 import { expandedLookup, policiesOf } from "../../acl/token-authorizer.ts";
 import type { Agent } from "../../agent/agent.ts";
 import { foldNamespace, namespaceOf } from "../../domain/namespaces.ts";
+import { qualifiedId } from "../../domain/qualified-name.ts";
 import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import { suggestWord } from "../../lib/text/near-word.ts";
@@ -56,7 +58,6 @@ export function createAclExplainRoutes(agent: RouteAgent): readonly Route[] {
         });
         const read = tokenRead(request, context);
         const access = accessOf(agent);
-        const ways = alternativesOf(agent, requested);
 
         const reply = await context.rpc.call(aclTokenRead, read);
         const ruleInput = await context.slicer.run(authorizerInput(access, read, reply));
@@ -66,7 +67,7 @@ export function createAclExplainRoutes(agent: RouteAgent): readonly Route[] {
           renderJson(
             AclExplanation,
             await context.slicer.run(
-              explainOne({ ruleInput, namespace: request.namespace }, requested, ways),
+              explainOne(agent, { ruleInput, namespace: request.namespace }, requested),
             ),
           ),
         );
@@ -85,15 +86,10 @@ async function explainMany(
   const access = accessOf(agent);
   const requested = parseRequests(await request.body(bodyBytesMax));
   if (requested.length > requestsMax) throw new HttpError(400, `More than ${requestsMax} questions`);
-  const ways = requested.map((one) => alternativesOf(agent, one));
   const reply = await context.rpc.call(aclTokenRead, read);
   const ruleInput = await context.slicer.run(authorizerInput(access, read, reply));
   const explanations = await context.slicer.run(
-    allSliced(
-      requested.map((one, index) =>
-        explainOne({ ruleInput, namespace: request.namespace }, one, ways[index] ?? []),
-      ),
-    ),
+    allSliced(requested.map((one) => explainOne(agent, { ruleInput, namespace: request.namespace }, one))),
   );
   return jsonResponse(request, renderJson(explanationsJson, explanations));
 }
@@ -108,10 +104,11 @@ function parseRequests(body: Uint8Array): readonly ExplainRequest[] {
 }
 
 /** Returns the permission checks that a request to explain needs. Throws `HttpError` 400. */
-function alternativesOf(
+function* alternativesOf(
   agent: RouteAgent,
   { Right: permission, Name, Prefix, Method, Path }: ExplainRequest,
-): AclAlternatives {
+  { ruleInput, target }: { readonly ruleInput: RuleAuthorizerInput; readonly target: string },
+): SlicedWork<AclAlternatives> {
   if (permission !== "") {
     if (!isPermission(permission)) throw new HttpError(400, unknownPermission(permission));
     const { resource } = needs[permission];
@@ -127,14 +124,19 @@ function alternativesOf(
     );
   }
 
+  // As in the registrar, a stranger finds nothing in a namespace, and every namespace finds the node's checks.
+  const { state } = agent;
+  const visible = isStranger(yield* ruleAuthorizerSliced(ruleInput, target), target) ? undefined : state;
   const ways = requiredPermissions({
     method: Method.toUpperCase(),
     path: Path,
     name: Name,
     nodeName: agent.settings.nodeName,
     keyListPolicy: agent.access?.settings.keyListPolicy ?? false,
-    serviceName: (id) => agent.state.services.get(id)?.value?.Service,
-    checkService: (id) => agent.state.checks.get(id)?.value?.ServiceName,
+    serviceName: (id) => visible?.service(qualifiedId(target, id))?.Service,
+    checkService: (id) =>
+      visible?.check(qualifiedId(target, id))?.ServiceName ??
+      (state.check(id)?.ServiceID === "" ? "" : undefined),
   });
   if (ways === undefined) throw new HttpError(400, `No such request: ${Method} ${Path}`);
   return ways;
@@ -190,18 +192,19 @@ function withShownName(policy: PolicyRules): PolicyRules {
 
 /** Explains the first alternative that is allowed, or else the first one. */
 function* explainOne(
+  agent: RouteAgent,
   {
     ruleInput,
     namespace,
   }: { readonly ruleInput: RuleAuthorizerInput; readonly namespace: string | undefined },
   requested: ExplainRequest,
-  ways: AclAlternatives,
 ): SlicedWork<AclExplanation> {
   const inPath = /[?&](?:ns|namespace)=([^&]+)/u.exec(requested.Path)?.[1];
   const target = foldNamespace(
     requested.TargetNamespace || inPath || namespace || ruleInput.tokenNamespace || "",
   );
 
+  const ways = yield* alternativesOf(agent, requested, { ruleInput, target });
   const evaluated = yield* allSliced(
     ways.map((way) => allSliced(way.map((permissionQuery) => explainIn(ruleInput, permissionQuery, target)))),
   );
