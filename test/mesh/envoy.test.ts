@@ -85,6 +85,35 @@ describe.skipIf(envoys.length < envoyVersions.length)("a mesh", () => {
   );
 
   test(
+    "leaves unmatched requests to the default policy despite a wildcard denial, until a final permission denies them",
+    async () => {
+      const Kind = "service-intentions";
+      const health = { Action: "allow", HTTP: { PathExact: "/health" } };
+      const fromWeb = (...Permissions: object[]) => ({
+        Kind,
+        Name: "db",
+        Sources: [{ Name: "web", Permissions }],
+      });
+      const isDenied = (response: CallResult): boolean => response === "403 RBAC: access denied";
+      {
+        await using _closed = await mesh.entries({
+          Kind,
+          Name: "*",
+          Sources: [{ Name: "*", Action: "deny" }],
+        });
+        await mesh.until(send, isDenied);
+        await using _opened = await mesh.entries(fromWeb(health));
+        await mesh.until(send, isAnswer);
+        await mesh.api("/config", fromWeb(health, { Action: "deny", HTTP: { PathPrefix: "/" } }));
+        await mesh.until(send, isDenied);
+        await mesh.until(() => send("/health"), isAnswer);
+      }
+      await mesh.until(respondingBackends, (ids) => ids === "db1 db2");
+    },
+    timeoutMs,
+  );
+
+  test(
     "routes requests by path and by header",
     async () => {
       const Destination = { ServiceSubset: "v2" };

@@ -23,6 +23,20 @@ test("an entry in HCL is written, and read without its hash", async () => {
 });
 
 test.each([
+  [[], "/v1/config"],
+  [["-cas"], "/v1/config?cas=0"],
+  [["-modify-index=0"], "/v1/config?cas=0"],
+  [["-modify-index=7"], "/v1/config?cas=7"],
+])("config write with %j sends PUT %s", async (flags, target) => {
+  const stdin = 'kind = "mesh"';
+  const { sent } = await runFake(["config", "write", ...flags, "-"], {
+    stdin,
+    respond: () => ({ body: "true" }),
+  });
+  expect(sent.at(-1)).toMatchObject({ method: "PUT", target });
+});
+
+test.each([
   [["config", "delete", "-kind=a"], "Must specify the -name parameter\n"],
   [["config", "delete", "-filename=a", "-kind=b"], "filename can't be used with kind or name\n"],
   [["config", "list"], "Must specify the -kind parameter\n"],

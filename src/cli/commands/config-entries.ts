@@ -9,6 +9,11 @@ import {
   type EntryKey,
 } from "../../client/mesh/config-entries.ts";
 import { parseEntry } from "../../client/mesh/entry-parser.ts";
+import { decodeEntry } from "../../client/mesh/wildcard-reads.ts";
+import { readOwnToken } from "../../client/acl/tokens.ts";
+import { unlessStatusError } from "../../client/http/errors.ts";
+import type { HttpClient } from "../../client/http/http-client.ts";
+import { escapeInline } from "../../lib/text/characters.ts";
 import { parseUserJson } from "../../client/json/user-json.ts";
 import type { JsonRecord } from "../../client/json/shape.ts";
 import { DecodeError } from "../../lib/errors.ts";
@@ -19,12 +24,13 @@ import { CommandFailure, defineCommand, orFail, type CommandContext } from "../c
 import { fileSource, loadTextSource, parseSource, sourceName } from "../data-source.ts";
 import { formatFlag, printJson, isJsonWanted, jsonOnlyFormatFlag } from "../output/format.ts";
 import { readEntryOwner, warnOfDeletion, warnOfOwner, withStoredOwner } from "./config-sync/by-hand.ts";
+import { wildcardProblems, type WildcardProblem } from "./intention/wildcards.ts";
 import { memberText, requireSameNamespace } from "../file-flags.ts";
 
 const common = { ...clientFlags, ...serverFlags, ...tenancyFlags };
 const casFlags = {
   cas: boolFlag("Use check-and-set; requires -modify-index."),
-  "modify-index": intFlag("Expected ModifyIndex of the entry, for -cas."),
+  "modify-index": intFlag("Expected ModifyIndex of the entry. Implies -cas."),
 };
 
 function needKind(kind: string): void {
@@ -88,6 +94,18 @@ function permissiveTlsWarning(entry: JsonRecord): string | undefined {
   return undefined;
 }
 
+async function problemsOfWildcards(
+  client: HttpClient,
+  given: JsonRecord,
+): Promise<readonly WildcardProblem[]> {
+  if (!["service-intentions", "terminating-gateway"].includes(entryKeyOf(given).kind)) return [];
+  const ns = memberText(given, "Namespace") || client.namespace;
+  // A request without a namespace uses that of its token.
+  const token = ns || client.isAnonymous ? undefined : await unlessStatusError(readOwnToken(client));
+  const entry = decodeEntry(given, ns || token?.Namespace || "");
+  return entry === undefined ? [] : wildcardProblems(client, [{ entry, isGone: false }], ns);
+}
+
 export const configReadCommand = defineCommand({
   usage: "config read [options] -kind <config kind> -name <config name>",
   writes: "nothing",
@@ -138,9 +156,14 @@ JSON may have trailing commas.`,
     const entryKey = entryKeyOf(entry);
     const client = await connect(context);
     const failure = (reason: string): string => `Error writing config entry ${shown(entryKey)}: ${reason}`;
+    const problems = await orFail(problemsOfWildcards(client, entry), failure);
+    const fatal = problems.filter(({ isFatal }) => isFatal).map(({ text }) => failure(escapeInline(text)));
+    if (fatal.length > 0) throw new CommandFailure(fatal.join("\n"));
+
+    const isCas = flags.cas || context.isGiven("modify-index");
     const marked = await orFail(withStoredOwner(client, entry), failure);
     const isWritten = await orFail(
-      writeEntry(client, marked.entry, flags.cas ? flags["modify-index"] : undefined),
+      writeEntry(client, marked.entry, isCas ? flags["modify-index"] : undefined),
       failure,
     );
     if (!isWritten) throw new CommandFailure(`Config entry not updated: ${shown(entryKey)}`);
@@ -149,6 +172,7 @@ JSON may have trailing commas.`,
 
     const warning = permissiveTlsWarning(entry);
     if (warning !== undefined) context.err(`Warning: ${warning}`);
+    for (const { text } of problems) context.err(`Warning: ${escapeInline(text)}`);
     return 0;
   },
 });

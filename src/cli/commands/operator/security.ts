@@ -2,7 +2,12 @@
 import { agentSecurity, type SecurityPoint } from "../../../client/agent/security.ts";
 import type { HttpClient } from "../../../client/http/http-client.ts";
 import { kvHistoryRules } from "../../../client/kv/history-rules.ts";
+import { allowsByDefault, readIntentions } from "../../../client/mesh/wildcard-reads.ts";
+import * as codes from "../../../domain/errors/codes.ts";
+import { hasCode } from "../../../domain/errors/match.ts";
+import { anyNamespace } from "../../../domain/namespaces.ts";
 import { messageOf, ProconsulError } from "../../../lib/errors.ts";
+import { liftedDenialRemedy, liftedDenials } from "../../../mesh/intentions/lifted-denials.ts";
 import { clientFlags, connect } from "../../client-flags.ts";
 import { renderTabs } from "../../output/columns.ts";
 import { defineCommand, orFail, takeArgument } from "../../command.ts";
@@ -31,6 +36,23 @@ async function keptValues(
   }
 }
 
+/** Lists the stored L7 intentions that lift a denial. */
+async function openIntentions(
+  client: HttpClient,
+  warn: (line: string) => void,
+): Promise<readonly SecurityPoint[]> {
+  try {
+    const stored = (await allowsByDefault(client)) ? await readIntentions(client, anyNamespace) : [];
+    const point = { Name: "l7-intentions", Title: "L7 intentions", Open: true, Remedy: liftedDenialRemedy };
+    return liftedDenials(stored, []).map(({ fact }) => ({ ...point, Fact: fact }));
+  } catch (error) {
+    if (!(error instanceof ProconsulError)) throw error;
+    if (!hasCode(messageOf(error), codes.connectOff))
+      warn(`Did not check the intentions: ${messageOf(error)}`);
+    return [];
+  }
+}
+
 export const securityCommand = defineCommand({
   usage: "operator security [options]",
   writes: "nothing",
@@ -39,7 +61,8 @@ export const securityCommand = defineCommand({
     $ {program} operator security
     $ {program} operator security -strict
 
-It names the settings that await a restart. With operator:read, it also lists the prefixes that keep earlier values.`,
+It names the settings that await a restart. With operator:read, it also lists the prefixes that keep earlier values.
+Under a default policy of allow, it names the readable L7 intentions that override a denial.`,
   exitCodes: { 0: "success", 1: "error", 2: "with -strict, there is a warning" },
   flags: {
     ...clientFlags,
@@ -51,7 +74,11 @@ It names the settings that await a restart. With operator:read, it also lists th
     takeArgument(context.args, "none");
     const client = await connect(context);
     const own = await orFail(agentSecurity(client), (reason) => `Error querying the agent: ${reason}`);
-    const points = [...own, ...(await keptValues(client, context.err))];
+    const points = [
+      ...own,
+      ...(await openIntentions(client, context.err)),
+      ...(await keptValues(client, context.err)),
+    ];
     const rows = points.map(({ Title: title, Open: open, Fact: fact, Remedy: remedy }) => [
       open ? "warning" : "ok",
       title,
