@@ -36,6 +36,37 @@ test.each([
   expect(sent.at(-1)).toMatchObject({ method: "PUT", target });
 });
 
+test("config write names at most 20 services that a wildcard covers, and none of a peer", async () => {
+  const services = Array.from({ length: 23 }, (_, at) => ({
+    Name: `s${at}`,
+    PeerName: at === 0 ? "east" : "",
+    InstanceCount: 1,
+    ConnectedWithProxy: true,
+  }));
+  const { stderr } = await runFake(["config", "write", "-"], {
+    stdin: 'kind = "terminating-gateway" name = "out" services = [{ name = "*" }]',
+    respond: ({ target }) => ({ body: target.includes("/ui/services") ? JSON.stringify(services) : "true" }),
+  });
+  expect(stderr).toMatch(/calls: s1, .*, s20 and 2 more\./u);
+});
+
+test.each([
+  ["Connect must be enabled in order to use this endpoint", false],
+  ["No cluster leader", true],
+])(
+  "operator security reports that it did not check the intentions after %p: %p",
+  async (body, isReported) => {
+    const { exit, stderr } = await runFake(["operator", "security"], {
+      respond: ({ target }) => {
+        if (target === "/v1/agent/self")
+          return { body: "{}", headers: { "x-consul-default-acl-policy": "allow" } };
+        return target.startsWith("/v1/connect/") ? { status: 500, body } : { body: "[]" };
+      },
+    });
+    expect([exit, stderr.includes("Did not check the intentions")]).toEqual([0, isReported]);
+  },
+);
+
 test.each([
   [["config", "delete", "-kind=a"], "Must specify the -name parameter\n"],
   [["config", "delete", "-filename=a", "-kind=b"], "filename can't be used with kind or name\n"],

@@ -1,6 +1,6 @@
 /**
- * Finds the settings of a config entry that Consul accepts and Envoy cannot serve. Writes are rejected for them. Entries
- * that are already stored, replicated or in `config_entries.bootstrap` still load.
+ * Finds the settings of a config entry that Consul accepts and Envoy cannot serve. Writes are rejected for them.
+ * Entries that are already stored, replicated or in `config_entries.bootstrap` still load.
  */
 import { isPort } from "../../wire/definitions/port-rules.ts";
 import { exposeProblems } from "../../wire/definitions/service-rules.ts";

@@ -70,8 +70,8 @@ async function coveredSidecars(
     const summaries = await unlessStatusError(serviceSummaries(client, { ns: Namespace || ns }));
     for (const { Name, PeerName, ConnectedWithProxy, InstanceCount } of summaries?.value ?? []) {
       const name = qualify(Namespace || entry.Namespace, Name);
-      if (ConnectedWithProxy && InstanceCount > 0 && !PeerName && !named.has(lowerName(name)))
-        names.push(name);
+      const isCovered = InstanceCount > 0 && !PeerName && !named.has(lowerName(name));
+      if (isCovered && ConnectedWithProxy) names.push(name);
     }
   }
   return names;

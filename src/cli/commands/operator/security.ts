@@ -47,8 +47,7 @@ async function openIntentions(
     return liftedDenials(stored, []).map(({ fact }) => ({ ...point, Fact: fact }));
   } catch (error) {
     if (!(error instanceof ProconsulError)) throw error;
-    if (!hasCode(messageOf(error), codes.connectOff))
-      warn(`Did not check the intentions: ${messageOf(error)}`);
+    if (!hasCode(error, codes.connectOff)) warn(`Did not check the intentions: ${messageOf(error)}`);
     return [];
   }
 }
