@@ -2,6 +2,7 @@ import { expect, setDefaultTimeout, test } from "bun:test";
 import { utf8ByteString } from "../../src/lib/bytes/byte-string.ts";
 import { rootSecret } from "../../src/server/acl/testing/kit.ts";
 import { TokenCaller } from "../../src/server/caller.ts";
+import { atomicKeysMax } from "../../src/server/namespaces/tree-deletion.ts";
 import { kvSet } from "../../src/state/kv/kv.ts";
 import { DirEntry } from "../../src/wire/kv/structs.ts";
 import { names } from "./costly-inputs.ts";
@@ -30,8 +31,12 @@ test("a tenant's large tree is deleted in batches, and refused in a transaction"
   const { store, consensus } = world.context;
   await world.apply(["PUT kv/b", 1]);
   await world.becomeAdministrator();
+  // One and a half batches above the limit, so that two batches precede the deletion of the rest.
+  const shortKeysPerBatch = 1000;
+  const keyCount = atomicKeysMax + 1.5 * shortKeysPerBatch;
+  const batchCount = Math.ceil((keyCount - atomicKeysMax) / shortKeysPerBatch);
   const fill = (): void => {
-    for (const name of names(3250))
+    for (const name of names(keyCount / 2))
       for (const folder of ["a/x/", "a/y/"])
         kvSet(store.in("team"), 1, DirEntry.make({ Key: utf8ByteString(folder + name) }));
   };
@@ -42,7 +47,7 @@ test("a tenant's large tree is deleted in batches, and refused in a transaction"
     expect(JSON.parse(await world.apply(["GET kv/?keys"]))).toEqual(["b"]);
     return consensus.status().lastIndex - before;
   };
-  expect(await entriesOfDeletion(world.sender.token)).toBe(3);
+  expect(await entriesOfDeletion(world.sender.token)).toBe(batchCount + 1);
   expect(await entriesOfDeletion(rootSecret)).toBe(1);
 
   fill();

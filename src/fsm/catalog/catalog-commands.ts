@@ -2,7 +2,7 @@
 import * as codes from "../../domain/errors/codes.ts";
 import {
   deleteNode,
-  deregisterNode,
+  deleteNodeAndEraseOutputs,
   register,
   restoreRegistration,
   isLongRegistration,
@@ -72,9 +72,15 @@ type LoggedDeregistration = Stamped<DeregisterRequest> & {
   readonly IsReaped?: boolean;
 };
 
-/** Returns the command for `IsReaped`. It names a check that no agent has, so older servers delete no node. */
+/**
+ * Check ID of an erasure, which is logged as a deregistration. No agent has this check, so a server that ignores
+ * `IsReaped` deletes nothing. Without a check ID, it would delete the node. Stored logs contain this value.
+ */
+const placeholderCheckId = "_proconsul_reaped";
+
+/** Returns the command that erases the outputs of a reaped node's checks from the health history. */
 export function outputErasure(Datacenter: string, Node: string): LoggedDeregistration {
-  const request = DeregisterRequest.make({ Datacenter, Node, CheckID: "_proconsul_reaped" });
+  const request = DeregisterRequest.make({ Datacenter, Node, CheckID: placeholderCheckId });
   return { ...request, HasLeft: true, IsReaped: true };
 }
 
@@ -119,7 +125,7 @@ export const deregisterCommand: Command<LoggedDeregistration, Refusal | undefine
       if (IsReaped === true && getNode(rows, node) === undefined) return eraseOutputs(rows, index, [node]);
       if (ServiceID !== "") return deregisterService(rows, index, node, ServiceID);
       if (CheckID !== "") return deregisterCheck(rows, index, node, CheckID);
-      return HasLeft === true ? deleteNode(rows, index, node) : deregisterNode(rows, index, node);
+      return HasLeft === true ? deleteNode(rows, index, node) : deleteNodeAndEraseOutputs(rows, index, node);
     });
     return afterWork(removal, () => undefined);
   },

@@ -30,24 +30,24 @@ const [a, b, c] = ["a", "b", "c"].map((Node) => HealthCheck.make({ Node })) as [
   HealthCheck,
 ];
 
-test.each<[string, object, object, number]>([
-  ["the same fields", { a: 1 }, { a: 1 }, 1],
-  ["another value", { a: 1 }, { a: 2 }, 2],
-  ["a further field", { a: 1 }, { a: 1, b: 1 }, 2],
-  ["a missing field", { a: 1, b: 1 }, { a: 1 }, 2],
-  ["a copy of the list", { rows: [a, b] }, { rows: [a, b] }, 1],
-  ["another row", { rows: [a, b] }, { rows: [a, c] }, 2],
-  ["another order", { rows: [a, b] }, { rows: [b, a] }, 2],
-  ["a further row", { rows: [a] }, { rows: [a, b] }, 2],
-  ["a missing row", { rows: [a, b] }, { rows: [a] }, 2],
-  ["a nil list", { rows: [] }, { rows: null }, 2],
-  ["many bytes", { a: "a".repeat(70_000) }, { a: "a".repeat(70_000) }, 2],
-  ["an omitted list", { long: 1 }, { long: 1 }, 2],
+test.each<[string, object, object, "shared" | "encoded again"]>([
+  ["the same fields", { a: 1 }, { a: 1 }, "shared"],
+  ["another value", { a: 1 }, { a: 2 }, "encoded again"],
+  ["a further field", { a: 1 }, { a: 1, b: 1 }, "encoded again"],
+  ["a missing field", { a: 1, b: 1 }, { a: 1 }, "encoded again"],
+  ["a copy of the list", { rows: [a, b] }, { rows: [a, b] }, "shared"],
+  ["another row", { rows: [a, b] }, { rows: [a, c] }, "encoded again"],
+  ["another order", { rows: [a, b] }, { rows: [b, a] }, "encoded again"],
+  ["a further row", { rows: [a] }, { rows: [a, b] }, "encoded again"],
+  ["a missing row", { rows: [a, b] }, { rows: [a] }, "encoded again"],
+  ["a nil list", { rows: [] }, { rows: null }, "encoded again"],
+  ["many bytes", { a: "a".repeat(70_000) }, { a: "a".repeat(70_000) }, "encoded again"],
+  ["an omitted list", { long: 1 }, { long: 1 }, "encoded again"],
 ])("a second reply with %s", (...[, first, second, expected]) => {
   const { send, encoded } = start();
   send(first);
   send(second);
-  expect(encoded).toHaveLength(expected);
+  expect(encoded).toEqual(expected === "shared" ? [first] : [first, second]);
 });
 
 test("each codec, and its sparse form, has a body of its own", () => {

@@ -52,7 +52,7 @@ export function* ensureNode(scope: Scope, index: number, node: Node): SlicedWork
   if (problem !== undefined) return new Refusal(problem);
   const sameId = node.ID === "" ? undefined : getNodeById(scope, node.ID);
   if (sameId !== undefined && !isSameName(sameId.Node, node.Node)) {
-    yield* deregisterNode(scope, index, sameId.Node);
+    yield* deleteNodeAndEraseOutputs(scope, index, sameId.Node);
   }
   const existing = sameId ?? getNode(scope, node.Node);
   const row: Node = { ...node, CreateIndex: existing?.CreateIndex ?? index, ModifyIndex: index };
@@ -80,8 +80,8 @@ export function* deleteNode({ partition: scope }: Scope, index: number, name: st
   yield* invalidateNodeSessions(scope, index, existing.Node);
 }
 
-/** Like `deleteNode`, and erases the outputs of all its checks from the health history, even if it has left. */
-export function* deregisterNode(scope: Scope, index: number, name: string): SlicedWork<void> {
+/** Erases the outputs of the node's checks from the health history, even if the node has left already. */
+export function* deleteNodeAndEraseOutputs(scope: Scope, index: number, name: string): SlicedWork<void> {
   yield* eraseOutputs(scope, index, [name]);
   yield* deleteNode(scope, index, name);
 }

@@ -8,7 +8,7 @@ import { asSliced, type SlicedWork } from "../../lib/async/sliced-work.ts";
 import { quoteGo } from "../../lib/go/quote.ts";
 import type { TxnOp, TxnResult } from "../../wire/txn/structs.ts";
 import { checkKeyProblem, deregisterCheck, ensureCheck } from "../catalog/checks.ts";
-import { deregisterNode, ensureNode } from "../catalog/nodes.ts";
+import { deleteNodeAndEraseOutputs, ensureNode } from "../catalog/nodes.ts";
 import { deregisterService, ensureService } from "../catalog/services.ts";
 import { getCheck, getNode, getNodeById, getService } from "../catalog/tables.ts";
 import { hasLegacyRules } from "../cluster/legacy-rules.ts";
@@ -98,7 +98,7 @@ const bindNode: Binder<"Node"> = (outer, index, { Verb, Node: node }) => {
       return getNodeById(scope, node.ID);
     },
     write: () => ensureNode(scope, index, node),
-    remove: () => deregisterNode(scope, index, node.Node),
+    remove: () => deleteNodeAndEraseOutputs(scope, index, node.Node),
     casIgnoresRefusal: () => !hasLegacyRules(scope),
   };
 };

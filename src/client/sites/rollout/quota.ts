@@ -31,7 +31,7 @@ export async function checkQuota(
   const { client, prefix, signal, renew } = target;
   const used = usage ?? amountsOfPairs(steps.flatMap(({ current }) => current ?? []));
   // This run replaces what an interrupted one has stored.
-  const left = amountsOfPairs(
+  const leftovers = amountsOfPairs(
     usage === null ? [] : await readWholeTree(client, recordKey(prefix), { signal, onBytes: renew }),
   );
   const stored = amountsOf([record, ...earlierWrites(prefix, changes).writes]);
@@ -40,7 +40,7 @@ export async function checkQuota(
 
   for (const name of resources) {
     // The earlier values are stored before the change frees any room.
-    const needed = used[name] - left[name] + stored[name] + Math.max(0, written[name] - replaced[name]);
+    const needed = used[name] - leftovers[name] + stored[name] + Math.max(0, written[name] - replaced[name]);
     if (quota[name] > 0 && needed > quota[name]) {
       throw new RolloutError(
         `the namespace "${Name}" may have ${quota[name]} ${name.toLowerCase()}, and the roll-out needs ${needed}, with its record and the earlier values`,
