@@ -31,10 +31,8 @@ test.each<[string, number[], number[], string]>([
   ["fd00::2", [14, 14], [14, 14], "fd00::2@web"],
   ["", [14, 14], [14, 14], "10.0.0.7@web"],
   ["shared", [14, 14], [14, 14], "10.0.0.7@web"],
-  ["172.17.0.2", [14, 13], [14, 13], "172.17.0.2@"],
-  ["", [14, 13], [14, 13], `${natHost}@`],
-  ["172.17.0.2", [14, 14, 13], [14, 14, 14], "172.17.0.2@"],
-  ["172.17.0.2", [14, 14], [14, 14, 13], "172.17.0.2@web"],
+  ["172.17.0.2", [14, 0], [14, 14], `${natHost}@`],
+  ["172.17.0.2", [14, 14], [14, 14, 0], "172.17.0.2@web"],
 ])(
   "'%s' has one origin on both paths, if its agent sees %j and the follower %j",
   (...[address, atAgent, atFollower, origin]) => {
@@ -44,10 +42,9 @@ test.each<[string, number[], number[], string]>([
 );
 
 test.each(["172.17.0.2", "172.17.0.2@", "172.17.0.2@web"])(
-  "an older leader gets only what it knows of %s",
+  "a Consul leader gets no header for %s",
   (origin) => {
-    expect(headerOf("s1", [13, 14], origin)).toBe("172.17.0.2");
-    expect(headerOf("s1", [12, 14], origin)).toBeUndefined();
+    expect(headerOf("s1", [0, 14], origin)).toBeUndefined();
   },
 );
 

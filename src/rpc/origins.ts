@@ -3,7 +3,7 @@
  *
  * The order of writes needs one origin on every path to the leader. So only the first agent adds a node.
  *
- * The header is `ADDRESS@NODE` once all servers have feature level 14, and `ADDRESS` from level 13.
+ * The header is `ADDRESS@NODE`, or `ADDRESS` if the node is unknown. An agent adds none while it sees a Consul server.
  */
 import { parseOrigin } from "../lib/load/origin.ts";
 import { features } from "../wire/gossip/features.ts";
@@ -39,12 +39,12 @@ export function originHeader(pool: ServerPool, { datacenter, nodeName, addresses
         return addressForm.test(address) ? `${address}@${nodeName}` : own;
       }
     } else if (node !== "" && !older.some(({ tags }) => tags["id"] === server.name)) {
-      // The first agent may not know an older server yet, and names its node to the leader too.
+      // The first agent may not know a Consul server yet, and names its node to the leader too.
       // `LeaderForwarder` uses the Raft ID as the name.
       return origin;
     }
 
-    return older.length === 0 || gate.has(features.origins) ? address : undefined;
+    return older.length === 0 ? address : undefined;
   };
 }
 

@@ -48,11 +48,9 @@ export function callService(
     return service.call(method, request, signal);
   }
 
-  const replying =
-    header.FeatureLevel < features.addedFields.level
-      ? callForConsulAgent(service, { method, request }, signal)
-      : service.call(method, request, signal);
-  return replying.then((reply) => confineToDefault(method, reply));
+  return callForConsulAgent(service, { method, request }, signal).then((reply) =>
+    confineToDefault(method, reply),
+  );
 }
 
 /** Uses the error messages of Go's net/rpc. */

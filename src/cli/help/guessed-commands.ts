@@ -59,9 +59,6 @@ export const guesses: readonly (readonly [typed: string, ...meant: string[]])[] 
   ["auth, user", "acl token", "login"],
   ["whoami, acl whoami, acl token self", "acl token read -self"],
   ["completion", "-autocomplete-install"],
-  // Names of earlier releases.
-  ["health floor", "health min-healthy"],
-  ["operator recover look", "operator recover inspect"],
 ];
 
 /** Verbs that mean the same. A group's subcommand with one of them answers the others. */

@@ -20,10 +20,6 @@ const guesses: readonly (readonly [guessed: readonly string[], meant: string])[]
   [["name", "node-name"], "node"],
   [["port"], "http-port"],
   [["tag", "tags"], "add-tag"],
-  // Names of earlier releases.
-  [["accessor"], "accessor-id"],
-  [["for"], "duration"],
-  [["join"], "merge-threshold"],
 ];
 
 /** Returns the line that follows a flag error. */

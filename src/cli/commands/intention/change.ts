@@ -21,7 +21,6 @@ import type { CliHost } from "../../host.ts";
 import { warnOfOwner } from "../config-sync/by-hand.ts";
 import { common, describe, parseIntentionArgs } from "./shared.ts";
 import { contradiction, memberText, requireSameNamespace } from "../../file-flags.ts";
-import { writeEach } from "../../write-each.ts";
 import * as wireIntention from "../../../wire/structs/intention.ts";
 import { pickOf } from "../../../client/json/derive.ts";
 
@@ -189,10 +188,10 @@ With "-file", the arguments are files with intentions in JSON; "-" is standard i
     }
 
     const client = await connect(context);
-    return writeEach(context, wanted, async (one) => {
+    for (const one of wanted) {
       const old = flags.replace ? await replace(client, one) : undefined;
       warnOfOwner(context, ownerOf(old));
-      if (old !== undefined) return;
+      if (old !== undefined) continue;
       const line = describe({ ...one, permissions: [] });
       await orFail(
         createIntention(client, one.body),
@@ -200,7 +199,8 @@ With "-file", the arguments are files with intentions in JSON; "-" is standard i
           `Error creating intention ${JSON.stringify(line)}: ${reason}${creationAdvice(reason, host.programName)}`,
       );
       context.out(`Created: ${line}`);
-    });
+    }
+    return 0;
   },
 });
 

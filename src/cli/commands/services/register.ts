@@ -7,7 +7,6 @@ import { requireOwnDatacenter } from "../../own-datacenter.ts";
 import { intFlag, listFlag, mapFlag, stringFlag, type FlagValues } from "../../../lib/go/flag-table.ts";
 import { readServiceFiles } from "./service-files.ts";
 import { contradiction } from "../../file-flags.ts";
-import { writeEach } from "../../write-each.ts";
 
 const flags = {
   ...clientFlags,
@@ -102,8 +101,7 @@ describe.
 
 Flags such as -port override the files. Services stay registered until
 "{program} services deregister" removes them. It is an error if the files define
-no service, unless one is {} or has an empty "services" list. A service above a size limit is reported, the
-others are registered, and the exit code is 1.`,
+no service, unless one is {} or has an empty "services" list.`,
   flags,
   run: async (context) => {
     const { args, flags: values } = context;
@@ -120,13 +118,14 @@ others are registered, and the exit code is 1.`,
     const client = await connect(context);
     await requireOwnDatacenter(context, client, "register a service");
 
-    return writeEach(context, registrations, async (registration) => {
+    for (const registration of registrations) {
       const name = String(registration["Name"]);
       await orFail(
         agentRegisterService(client, registration),
         (reason) => `Error registering service ${JSON.stringify(name)}: ${reason}`,
       );
       context.out(`Registered service: ${name}`);
-    });
+    }
+    return 0;
   },
 });
