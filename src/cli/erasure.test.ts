@@ -28,7 +28,6 @@ describe("namespace create", () => {
     ["", { Quota }],
     ["-max-keys=9 -max-sessions=0", { Quota }],
     ["-name=default -default-policy-name=shared", { Description: "Builtin Default Namespace" }],
-    ["-name=default -description=Builtin_Default_Namespace", { ACLs, Meta: { a: "1" } }],
   ])("%j writes over %j", async (flags, row) => {
     const line = `namespace create -name=shop ${flags}`.trim();
     expect((await create(line, stored({ Name: "shop", ...row }))).isWritten).toBe(true);
@@ -40,8 +39,7 @@ describe("namespace create", () => {
     ["-default-policy-name=dev -default-role-name=dev", { ACLs }, 'default policy "Shared"'],
     ["-meta=b=1", { Meta: { a: "1", b: "1" } }, 'metadata "a"'],
     ["-max-keys=5", { Quota }, "quota Sessions"],
-    ["-name=default -description=Ours", { Meta: { a: "1" } }, 'metadata "a"'],
-    ["-description=Builtin_Default_Namespace", { Meta: { a: "1" } }, 'metadata "a"'],
+    ["-name=default -description=Builtin_Default_Namespace", { Meta: { a: "1" } }, 'metadata "a"'],
   ])("%j leaves %j", async (flags, row, lost) => {
     const line = `namespace create -name=shop ${flags}`.trim();
     expect(await create(line, stored({ Name: "shop", ...row }))).toEqual({

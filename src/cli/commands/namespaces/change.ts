@@ -9,7 +9,7 @@ import {
   emptyNamespace,
   noQuota,
 } from "../../../client/namespaces/namespaces.ts";
-import { defaultNamespaceDescription, foldNamespace } from "../../../domain/namespaces.ts";
+import { defaultNamespaceDescription } from "../../../domain/namespaces.ts";
 import {
   stringFlag,
   optionalStringFlag,
@@ -129,11 +129,6 @@ function lostParts(stored: NamespaceRow, flags: Fields): readonly string[] {
   ];
 }
 
-/** Recognizes the manual's command that resets the default namespace before a return to Consul. */
-function isReset({ Name, Description }: NamespaceRow): boolean {
-  return foldNamespace(Name) === "" && Description === defaultNamespaceDescription;
-}
-
 function write(client: HttpClient, row: NamespaceRow): Promise<NamespaceRow> {
   return orFail(writeNamespace(client, row), (reason) => `Error writing namespace ${row.Name}: ${reason}`);
 }
@@ -166,7 +161,7 @@ If it exists, the command replaces its definition, but fails if that would remov
     );
     refuseErasure(
       `namespace ${row.Name}`,
-      before === undefined || isReset(row) ? [] : lostParts(before, flags),
+      before === undefined ? [] : lostParts(before, flags),
       'Change it with "namespace update", or replace it with "namespace write".',
     );
 
