@@ -10,11 +10,18 @@ import {
 import { isApiPath } from "../api-path.ts";
 import type { App } from "../app.ts";
 import { aclFilteredHeader } from "../read-headers.ts";
-import { remoteOf, redactedPath, redactedQuery, withoutSecrets } from "../request-log.ts";
+import { redactedPath, redactedQuery, withoutSecrets } from "../redact.ts";
 import { requestToken, requestNamespace } from "../request-token.ts";
 import { plainResponse } from "../respond.ts";
 import { forbidRepeat } from "../retained-responses.ts";
-import { decodePath, HttpError, type HttpRequest, type HttpResponse, type RequestAudit } from "../types.ts";
+import {
+  decodePath,
+  HttpError,
+  remoteOf,
+  type HttpRequest,
+  type HttpResponse,
+  type RequestAudit,
+} from "../types.ts";
 import { callObjects } from "./call-objects.ts";
 import { reachedKeys } from "./reached-keys.ts";
 import { cutText } from "../../lib/text/characters.ts";
