@@ -238,35 +238,35 @@ test("an export skips secrets and foreign objects, and a plan hides secrets", as
   }
 });
 
-test("an export writes Lua scripts and cookie matches, unless they hold a secret", async () => {
+test("an export writes Lua scripts only on request, and never a condition on cookies", async () => {
   const lua = (Name: string, Script: string): object => ({
     ...defaults(Name),
     EnvoyExtensions: [
       { Name: "builtin/lua", Arguments: { ProxyType: "connect-proxy", Listener: "inbound", Script } },
     ],
   });
-  const cookie = (Name: string, Regex: string): object => ({
-    Kind: "service-router",
-    Name,
-    Routes: [{ Match: { HTTP: { Header: [{ Name: "Cookie", Regex }] } } }],
-  });
   const written = [
-    lua("plain", "function envoy_on_request(h) for key, v in pairs(h:headers()) do h:logInfo(key) end end"),
-    lua("keyed", 'function envoy_on_request(h) h:headers():add("x-api-key", "abc") end'),
-    lua("keyed-2", `local k = "${rootToken}"`),
-    lua("keyed-3", 'local key = "abc"'),
-    cookie("keyed-2", `id=${rootToken}`),
-    cookie("keyed-3", "PHPSESSID=abc"),
-    cookie("plain", ".*canary=true.*"),
-    cookie("keyed", "session=abc"),
+    lua("region", 'function envoy_on_request(h) h:headers():add("x-region", "eu-west-1") end'),
+    lua("pin", "login(4711)"),
+    { ...lua("keyed", "login(4711)"), Meta: { password: "abc" } },
+    {
+      Kind: "service-router",
+      Name: "cookie",
+      Routes: [{ Match: { HTTP: { Header: [{ Name: "Cookie", Regex: "id=4711" }] } } }],
+    },
   ];
   for (const entry of written) await world.call("PUT config", entry);
+
   const { files, text } = await world.export("-kind=config");
-  expect(Object.keys(files).sort()).toEqual([
-    "config/service-defaults/plain.json",
-    "config/service-router/plain.json",
+  expect(files).toEqual({});
+  expect(text.split("\n")).toContainValues([
+    "Skipped service-defaults pin: EnvoyExtensions[0].Arguments.Script may hold a secret. Add -scripts to export it",
+    "Skipped service-router cookie: Routes[0].Match.HTTP.Header[0].Regex looks secret",
   ]);
-  expect(text.match(/keyed\S*: .* looks secret/gu)).toHaveLength(6);
+  expect(Object.keys((await world.export("-kind=config -scripts")).files).sort()).toEqual([
+    "config/service-defaults/pin.json",
+    "config/service-defaults/region.json",
+  ]);
 });
 
 test("an export needs an empty directory", async () => {

@@ -92,7 +92,13 @@ test("prunes only what the folder owns, keeps flags, and refuses to change a loc
 
 test("shows changed lines, but no secrets", async () => {
   const secrets = { "db/password": "s3", "app.yaml": "a: 1\napiKey: s3\n", url: "postgres://u:s3@db/x" };
-  const { text } = await sync("-dry-run", "-diff", folder("diff", { ...secrets, color: "blue\n" }), "diff");
+  const named = { jwt: "s3", ssh_key: "s3", token_prod: "s3" };
+  const { text } = await sync(
+    "-dry-run",
+    "-diff",
+    folder("diff", { ...secrets, ...named, color: "blue\n" }),
+    "diff",
+  );
   expect(text).toContain("+blue\n");
   expect(text).not.toContain("s3");
 }, 180_000);

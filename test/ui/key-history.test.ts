@@ -135,8 +135,8 @@ describeInBrowser("a key history without values", () => {
 
   test("a restore is refused once its value has been erased", async () => {
     await root.json("PUT kv-history/rule", { Prefix: "erased/" });
-    await write("erased/key", "first", "second");
-    const { page } = await open("kv/erased/key/edit?view=history");
+    await write("erased/entry", "first", "second");
+    const { page } = await open("kv/erased/entry/edit?view=history");
     await page.getByLabel("Restore version").click();
     const dialog = page.getByRole("dialog");
     await dialog.locator("ins", { hasText: "first" }).waitFor();

@@ -1,9 +1,8 @@
 /** OAuth 2.0 token requests and JWT assertions. Sources: RFC 6749, RFC 7523. */
 import { decodePem } from "../../wire/x509/pem.ts";
 import { textAt } from "../../lib/text/json-path.ts";
+import { isSecret } from "../../lib/text/secret-text.ts";
 import { requestJson, DiscoveryError, type CloudHost } from "./host.ts";
-
-const secretField = /(?:secret|token|assertion|password)$/u;
 
 /** Rejects with a `ProconsulError`. */
 export async function requestToken(
@@ -16,7 +15,7 @@ export async function requestToken(
     url,
     headers: { "Content-Type": "application/x-www-form-urlencoded", Accept: "application/json" },
     body: new URLSearchParams(form).toString(),
-    secrets: Object.entries(form).flatMap(([name, value]) => (secretField.test(name) ? [value] : [])),
+    secrets: Object.entries(form).flatMap(([name, value]) => (isSecret(name) ? [value] : [])),
   });
   return parseAccessToken(response);
 }

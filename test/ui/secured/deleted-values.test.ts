@@ -61,17 +61,17 @@ describeInBrowser("a deleted value", () => {
   });
 
   test("leaves every tab with the default settings", async () => {
-    await put("planted/key", marker);
+    await put("planted/entry", marker);
     const pages = {
-      page: await open("kv/planted/key/edit"),
-      editor: await open("kv/planted/key/edit?do=write"),
+      page: await open("kv/planted/entry/edit"),
+      editor: await open("kv/planted/entry/edit?do=write"),
       folder: await open("kv/planted/"),
-      watch: await open(`watch?path=${encodeURIComponent("/v1/kv/planted/key?raw")}`),
+      watch: await open(`watch?path=${encodeURIComponent("/v1/kv/planted/entry?raw")}`),
     };
     await editorOf(pages.editor).waitFor();
     await untilMarker(pages, true);
 
-    await root.json("DELETE kv/planted/key");
+    await root.json("DELETE kv/planted/entry");
 
     await see(pages.page, "Key not found:");
     await see(pages.editor, "This key was deleted.");

@@ -4,6 +4,7 @@ import { methodOf, policyKind, ruleKind } from "../../../client/config-sync/obje
 import { ownershipProblem } from "../../../client/config-sync/plan.ts";
 import { replay } from "../../../client/http/http-client.ts";
 import { forEachConcurrent } from "../../../lib/async/for-each-concurrent.ts";
+import { boolFlag } from "../../../lib/go/flag-table.ts";
 import { isLeftoverFile } from "../../../lib/leftover-file.ts";
 import { escapeInline } from "../../../lib/text/characters.ts";
 import { listAt, textAt } from "../../../lib/text/json-path.ts";
@@ -12,7 +13,7 @@ import { CommandFailure, defineCommand, orFail, takeArgument } from "../../comma
 import type { CliHost } from "../../host.ts";
 import { withProgress } from "../../output/progress.ts";
 import { metaSuffix, noRulesText, pathOf } from "./layout.ts";
-import { findSecret } from "./secrets.ts";
+import { findScript, findSecret } from "./secrets.ts";
 import { selectKinds } from "./source.ts";
 import { availableKinds, openTarget, readFailure, targetFlags } from "./target.ts";
 
@@ -24,9 +25,14 @@ export const configExportCommand = defineCommand({
 
     $ {program} config export cluster/
 
-DIR must be empty or absent. Objects that have an owner or hold a secret are skipped and named.
+DIR must be empty or absent. Objects that have an owner, a secret or a Lua script are skipped and named.
 Tokens, built-in policies, auth methods, namespaces and inline certificates are never exported.`,
-  flags: targetFlags,
+  flags: {
+    ...targetFlags,
+    scripts: boolFlag(
+      "Also export config entries with Lua scripts. Check them for secrets before you commit.",
+    ),
+  },
   run: async (context) => {
     const { host } = context;
     const folder = takeArgument(context.args, "one", "DIR");
@@ -47,7 +53,7 @@ Tokens, built-in policies, auth methods, namespaces and inline certificates are 
     const taken = new Set<string>();
     const rules: LiveObject[] = [];
     for (const object of [...objects.values()].filter(({ kind }) => kinds.includes(kind))) {
-      const reason = skipReason(object);
+      const reason = skipReason(object, context.flags.scripts);
       if (reason === undefined) {
         if (object.kind === ruleKind) rules.push(object);
         else addFiles(files, object, takePath(object, taken));
@@ -80,12 +86,15 @@ async function requireEmpty({ files }: CliHost, folder: string): Promise<void> {
   }
 }
 
-function skipReason(object: LiveObject): string | undefined {
+function skipReason(object: LiveObject, includesScripts: boolean): string | undefined {
   const problem = ownershipProblem(object, "");
   if (problem !== undefined) return problem;
   if (object.copyOf !== undefined) return "an identical rule exists";
-  const path = findSecret(object);
-  return path === undefined ? undefined : `${path} looks secret`;
+
+  const secret = findSecret(object);
+  if (secret !== undefined) return `${secret} looks secret`;
+  const script = includesScripts ? undefined : findScript(object);
+  return script && `${script} may hold a secret. Add -scripts to export it`;
 }
 
 /** Numbers long names that are equal once cut. `taken` is in lower case, since macOS and Windows ignore the case. */

@@ -7,9 +7,9 @@ import {
   type SyncStep,
 } from "../../../client/kv/sync.ts";
 import { recordsRoot } from "../../../domain/rollouts.ts";
-import { holdsSecret, looksSecret } from "../../../domain/secret-names.ts";
 import { boolFlag, listFlag } from "../../../lib/go/flag-table.ts";
 import { escapeInline } from "../../../lib/text/characters.ts";
+import { holdsSecret, isSecret } from "../../../lib/text/secret-text.ts";
 import { markedEncoding } from "../../../lib/text/text-file.ts";
 import { CommandFailure, orFail, type CommandContext } from "../../command.ts";
 import { withProgress } from "../../output/progress.ts";
@@ -169,7 +169,6 @@ function encodingWarnings(steps: readonly SyncStep[]): readonly string[] {
 
 function diffOf({ key, current, value = new Uint8Array() }: SyncStep): readonly string[] {
   const before = current?.Value ?? new Uint8Array();
-  const isSecret =
-    looksSecret(key) || [before, value].some((one) => holdsSecret(new TextDecoder().decode(one)));
-  return isSecret ? ["The value is not shown, because it looks secret"] : diffValues(before, value);
+  const isHidden = isSecret(key) || [before, value].some((one) => holdsSecret(new TextDecoder().decode(one)));
+  return isHidden ? ["The value is not shown, because it looks secret"] : diffValues(before, value);
 }

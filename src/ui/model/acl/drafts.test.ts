@@ -33,6 +33,17 @@ describe("the definition of an auth method", () => {
     });
   });
 
+  test("shows public keys, and hides a private one", () => {
+    const Config = {
+      JWTValidationPubKeys: ["public"],
+      OIDCClientAssertion: { PrivateKey: { PemKey: "hush" } },
+    };
+    expect(JSON.parse(methodDraftOf({ ...method, Config })).Config).toEqual({
+      ...Config,
+      OIDCClientAssertion: "<hidden>",
+    });
+  });
+
   test("reads field names in any case, as the agent does", () => {
     const { Name, Namespace, Config } = parseMethodDraft(
       '{"Name": "a", "name": "b", "NAMESPACE": "team", "config": {"x": 1}}',

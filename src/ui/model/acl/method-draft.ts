@@ -1,12 +1,13 @@
 /** Editable JSON of an auth method, without empty fields and with secrets masked. */
 import { ClientUseError } from "../../../client/http/errors.ts";
 import type { AclAuthMethod } from "../../../client/acl/rows.ts";
+import { isSecret } from "../../../lib/text/secret-text.ts";
 
 /** Placeholder for an unchanged secret. */
 const hidden = "<hidden>";
 
-/** Matches the names of config fields that hold credentials. */
-const isSecret = /secret|ServiceAccountJWT|password|private|assertion/iu;
+/** Stays editable, although its name suggests a secret. */
+const publicKeysField = "JWTValidationPubKeys";
 
 const emptyMethod: AclAuthMethod = {
   Name: "",
@@ -45,7 +46,7 @@ export function methodDraftOf({
   const shown = Object.entries(row).filter(([, value]) => value.length !== 0);
   const settings = Object.entries(Config).map(([name, value]) => [
     name,
-    isSecret.test(name) && value !== "" ? hidden : value,
+    isSecret(name) && name !== publicKeysField && value !== "" ? hidden : value,
   ]);
   return `${JSON.stringify({ ...Object.fromEntries(shown), Config: Object.fromEntries(settings) }, null, 2)}\n`;
 }

@@ -1,7 +1,7 @@
 /** Hides the value of a key with a name such as `password` until it is clicked. */
 import type { ComponentChildren, JSX } from "preact";
 import { useState } from "preact/hooks";
-import { looksSecret } from "../../../domain/secret-names.ts";
+import { isSecret } from "../../../lib/text/secret-text.ts";
 import { useText } from "../../parts/ui.ts";
 import { messages } from "../../text/language.ts";
 
@@ -19,7 +19,7 @@ export function Masked({
 }): JSX.Element {
   const words = useText(text);
   const [shownName, setShownName] = useState<string>();
-  if (shownName === name || !looksSecret(name)) return <>{children}</>;
+  if (shownName === name || !isSecret(name)) return <>{children}</>;
   return (
     <button
       type="button"

@@ -4,7 +4,7 @@ import { useState } from "preact/hooks";
 import { exactKey, kvList, type KvPair } from "../../../../client/kv/kv.ts";
 import type { Source } from "../../../data/live.ts";
 import { compareFolders, type KeyDifference } from "../../../model/kv/folders.ts";
-import { looksSecret } from "../../../../domain/secret-names.ts";
+import { isSecret } from "../../../../lib/text/secret-text.ts";
 import { useLive } from "../../../parts/hooks/use-live.ts";
 import { Loaded } from "../../../parts/loaded.tsx";
 import { useText, useUi } from "../../../parts/ui.ts";
@@ -128,7 +128,7 @@ function Difference({
       {isInBoth && left.Flags !== right.Flags ? (
         <span class="tag after">{`Flags: ${left.Flags} → ${right.Flags}`}</span>
       ) : null}
-      <Masked name={right !== undefined && looksSecret(right.Key) ? right.Key : key}>
+      <Masked name={right !== undefined && isSecret(right.Key) ? right.Key : key}>
         <ValueComparison titles={prefixes} left={left?.Value} right={right?.Value} />
       </Masked>
     </li>
