@@ -1,5 +1,6 @@
 /** An export and a sync of every kind leave `-check` clean, and no secret reaches a file or a plan. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
+import { readdirSync, rmSync } from "node:fs";
 import { syncKinds } from "../../src/client/config-sync/objects.ts";
 import { defaults, intentions, jwtMethod, readRule, rootToken, World } from "./world.ts";
 
@@ -270,12 +271,31 @@ test("an export writes Lua scripts only on request, and never a condition on coo
 });
 
 test("an export needs an empty directory", async () => {
-  expect(await world.run(`config export ${world.folder({ a: "" })}`)).toMatchObject({
-    exit: 1,
-    text: expect.stringContaining("is not empty"),
-  });
+  for (const path of ["a", "queries/a.json", "other/.gitkeep"]) {
+    expect(await world.run(`config export ${world.folder({ [path]: "" })}`)).toMatchObject({
+      exit: 1,
+      text: expect.stringContaining("is not empty"),
+    });
+  }
   expect((await world.run(`config export ${world.folder({ ".git/HEAD": "" })}`)).exit).toBe(0);
   expect((await world.run(`config export ${world.folder()}/new/folder`)).exit).toBe(0);
+});
+
+test("an export keeps its folder of queries in git, so that -strict still checks them once it is emptied", async () => {
+  const folder = world.folder();
+  const exportQueries = () => world.run(`config export -kind=prepared-query ${folder}`);
+  const check = () => world.run(`config sync -kind=prepared-query -check -strict -allow-empty ${folder} all`);
+  await exportQueries();
+  expect(readdirSync(folder)).toEqual(["queries"]);
+  expect((await check()).text).toContain("3 unchanged");
+
+  for (const name of ["catch-all", "geo-", "near"]) rmSync(`${folder}/queries/${name}.json`);
+  expect(readdirSync(`${folder}/queries`)).toEqual([".gitkeep"]);
+  expect(await check()).toMatchObject({ exit: 2, text: expect.stringContaining("prepared-query near") });
+  expect(await exportQueries()).toMatchObject({
+    exit: 0,
+    text: expect.stringContaining("Exported 3 objects"),
+  });
 });
 
 test("a run covers one namespace, by default that of its token", async () => {

@@ -1,6 +1,6 @@
 /** Writes a cluster's objects as the files of `config sync`. */
 import { readCluster, type LiveObject } from "../../../client/config-sync/cluster.ts";
-import { methodOf, policyKind, ruleKind } from "../../../client/config-sync/objects.ts";
+import { methodOf, policyKind, queryKind, ruleKind } from "../../../client/config-sync/objects.ts";
 import { ownershipProblem } from "../../../client/config-sync/plan.ts";
 import { replay } from "../../../client/http/http-client.ts";
 import { forEachConcurrent } from "../../../lib/async/for-each-concurrent.ts";
@@ -12,10 +12,14 @@ import { stringifyExact } from "../../../lib/text/stringify-exact.ts";
 import { CommandFailure, defineCommand, orFail, takeArgument } from "../../command.ts";
 import type { CliHost } from "../../host.ts";
 import { withProgress } from "../../output/progress.ts";
-import { metaSuffix, noRulesText, pathOf } from "./layout.ts";
+import { folderOf, metaSuffix, noRulesText, pathOf } from "./layout.ts";
 import { findScript, findSecret } from "./secrets.ts";
 import { selectKinds } from "./source.ts";
 import { availableKinds, openTarget, readFailure, targetFlags } from "./target.ts";
+
+/** `-strict` checks these kinds only if their folder exists, and git drops a folder with its last file. */
+const keptFolders = [queryKind, ruleKind].map(folderOf);
+const keepFile = ".gitkeep";
 
 export const configExportCommand = defineCommand({
   usage: "config export [options] DIR",
@@ -64,6 +68,9 @@ Tokens, built-in policies, auth methods, namespaces and inline certificates are 
     }
 
     addRuleFiles(files, rules);
+    for (const name of keptFolders) {
+      if (files.keys().some((path) => path.startsWith(`${name}/`))) files.set(`${name}/${keepFile}`, "");
+    }
 
     await orFail(writeFiles(host, folder, files), (reason) => `Error! The export is incomplete: ${reason}`);
     const count = taken.size + rules.length;
@@ -78,11 +85,18 @@ Tokens, built-in policies, auth methods, namespaces and inline certificates are 
   },
 });
 
-/** A new repository counts as empty, and so does a folder with only a file such as `.DS_Store`. */
+/** A new or emptied repository counts as empty, and so does a folder with only a file such as `.DS_Store`. */
 async function requireEmpty({ files }: CliHost, folder: string): Promise<void> {
   if (!(await files.exists(folder))) return;
-  if ((await files.listDirectory(folder)).some((name) => name !== ".git" && !isLeftoverFile(name))) {
-    throw new CommandFailure(`Error! ${escapeInline(folder)} is not empty`);
+
+  const namesIn = async (path: string): Promise<readonly string[]> =>
+    (await files.listDirectory(path)).filter(
+      (name) => ![".git", keepFile].includes(name) && !isLeftoverFile(name),
+    );
+  for (const name of await namesIn(folder)) {
+    if (!keptFolders.includes(name) || (await namesIn(`${folder}/${name}`)).length > 0) {
+      throw new CommandFailure(`Error! ${escapeInline(folder)} is not empty`);
+    }
   }
 }
 
