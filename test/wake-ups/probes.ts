@@ -102,8 +102,7 @@ function dataSamples(ids: Ids): Readonly<Record<string, Sample>> {
     "/v1/catalog/node-services/{node}": { at: ["n1", "aaaaaaaa"], filter: "v1 in Tags" },
     "/v1/catalog/gateway-services/{gateway}": { at: ["gw", "gw2"] },
     "/v1/health/service/{service}": health,
-    // A tag selects only in blocking and cached reads, so the plain read would differ.
-    "/v1/health/connect/{service}": { ...health, queries: ["tag=v1&cached"] },
+    "/v1/health/connect/{service}": health,
     "/v1/health/ingress/{service}": health,
     "/v1/health/checks/{service}": { at: ["a", "B"], filter: passing },
     "/v1/health/node/{node}": { at: ["n1", "N2"], filter: passing },
