@@ -86,6 +86,8 @@ test("a wildcard covers only its own peer and namespaces", () => {
 test("changes replace the stored entries, and a new denial is never ineffective", () => {
   const open = to("DB", l7("web", health));
   expect(findings([closed, open])).toEqual(["web => DB over * => *, change none"]);
+  const defaults = { entry: entryFromJson({ Kind: "service-defaults", Name: "db" }), isGone: false };
+  expect(findings([closed, open], defaults)).toEqual(["web => DB over * => *, change none"]);
   expect(findings([open], closed)).toEqual(["web => DB over * => *, change 0"]);
   expect(findings([closed, open], to("db", l7("web", health, rest)))).toEqual([]);
   expect(findings([closed, open], { ...closed, isGone: true })).toEqual([]);

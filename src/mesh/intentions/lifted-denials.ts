@@ -66,9 +66,8 @@ function finalAction(one: Intention): string | undefined {
 }
 
 function matchesAll({ HTTP: http }: IntentionPermission): boolean {
-  if (http === null) return true;
-  const isAnyPath = http.PathPrefix === "/" || /^\^?\/?\.\*\$?$/u.test(http.PathRegex);
-  return isAnyPath && !http.Header?.length && !http.Methods?.length;
+  const isAnyPath = http?.PathPrefix === "/" || /^\^?\/?\.\*\$?$/u.test(http?.PathRegex ?? "");
+  return isAnyPath && !http?.Header?.length && !http?.Methods?.length;
 }
 
 const isPlainAllow = ({ Action, JWT }: IntentionPermission): boolean =>
