@@ -1,4 +1,4 @@
-import { expect, test } from "bun:test";
+import { expect, spyOn, test } from "bun:test";
 import {} from "../../acl/authorizer.ts";
 import { StateStore } from "../../state/store/store.ts";
 import { serverTokenKey } from "./local-access.ts";
@@ -55,6 +55,21 @@ test("tokens are deleted in order of expiration", async () => {
   await world.clock.pass(180_000);
   expect(left()).toEqual(always);
   expect(world.clock.timerCount).toBe(0);
+  world.maintenance.stop();
+});
+
+test("many expired tokens are deleted in short commands, without a pause between them", async () => {
+  const world = await AclWorld.open();
+  const before = aclTokens.all(world.store).length;
+  const Policies = [];
+  for (let at = 0; at < 30; at += 1)
+    Policies.push({ ID: (await world.policy({ Name: `p${at}` })).ID, Name: "" });
+  for (let at = 0; at < 200; at += 1) await world.token({ Policies, ExpirationTTL: minute });
+  using propose = spyOn(world.context.consensus, "propose");
+
+  await world.clock.pass(60_100);
+  expect(aclTokens.all(world.store)).toHaveLength(before);
+  expect(propose.mock.calls.length).toBeWithin(5, 12);
   world.maintenance.stop();
 });
 

@@ -15,10 +15,10 @@ import { aclStamp } from "../change-stamp.ts";
 
 /** Maximum timer delay, since the wall clock may be adjusted. */
 const recheckMs = 60_000;
-/** Between two batches, and after a failure. */
+/** After the last batch, and after a failure. */
 const pauseMs = 1000;
-/** Tokens deleted per batch. */
-const batchMax = 4096;
+/** Stored size of one batch's tokens. The servers delete them in one step, whose duration grows with their links. */
+const batchBytesMax = 64 * 1024;
 
 type Ending = Pick<AclToken, "AccessorID" | "ExpirationTime">;
 
@@ -77,14 +77,16 @@ export class TokenReaper {
     this.#timer = endMs === Infinity ? undefined : clock.after(delayMs, () => void this.#reap(generation));
   }
 
-  /** Returns the tokens that expire first. With `nowMs`, only those that have expired. */
-  #ending(isLocal: boolean, max: number, nowMs = Infinity): readonly Ending[] {
+  /** Returns the tokens that expire first, until they reach `bytesMax`. With `nowMs`, only those that have expired. */
+  #ending(isLocal: boolean, bytesMax: number, nowMs = Infinity): readonly Ending[] {
     const found: Ending[] = [];
+    let byteCount = 0;
     for (const row of tokensByExpiry(this.#options.context.store, isLocal)) {
       const token = { AccessorID: row.get("AccessorID"), ExpirationTime: row.get("ExpirationTime") };
       if (!isExpired(token, nowMs)) break;
       found.push(token);
-      if (found.length === max) break;
+      byteCount += row.bytes.length;
+      if (byteCount >= bytesMax) break;
     }
     return found;
   }
@@ -94,8 +96,9 @@ export class TokenReaper {
     const nowMs = context.clock.wallMs();
     this.#isBusy = true;
     let pause = 0;
+    let hasBacklog = false;
     for (const isLocal of localities) {
-      const TokenIDs = this.#ending(isLocal, batchMax, nowMs).map(({ AccessorID }) => AccessorID);
+      const TokenIDs = this.#ending(isLocal, batchBytesMax, nowMs).map(({ AccessorID }) => AccessorID);
       if (TokenIDs.length === 0) continue;
       pause = pauseMs;
       const locality = isLocal ? "local" : "global";
@@ -103,6 +106,7 @@ export class TokenReaper {
       try {
         const Stamp = aclStamp(context, { cause: "expired" });
         await proposeAcl(context.consensus, aclWrites.deleteTokens, { TokenIDs, Stamp });
+        hasBacklog ||= this.#ending(isLocal, 1, nowMs).length > 0;
       } catch (error) {
         if (generation === this.#generation) {
           log.error(`error reaping expired ${locality} ACL tokens`, { error: messageOf(error) });
@@ -110,6 +114,6 @@ export class TokenReaper {
       }
     }
     this.#isBusy = false;
-    if (this.#watching !== undefined) this.#arm(this.#generation, pause);
+    if (this.#watching !== undefined) this.#arm(this.#generation, hasBacklog ? 0 : pause);
   }
 }
