@@ -22,6 +22,8 @@ export interface FaultsDeps {
   readonly log: (line: string) => void;
   /** Called at the start of a short outage of the leader. */
   readonly onShortOutage?: (ms: number) => void;
+  /** Called at the start of each partition. */
+  readonly onCut?: () => void;
 }
 
 export class Faults {
@@ -162,6 +164,7 @@ export class Faults {
     for (const host of hosts) this.#disturb(kind, host, scheduler.nowMs + cutMs);
     const endMs = scheduler.nowMs + readLeaseMs(raftTimeouts(plan.raftMultiplier)) * leaderLeaseFactor;
     this.#record("partition", hosts, endMs);
+    this.#deps.onCut?.();
     this.#cutCount += 1;
     const cut = this.#cutCount;
     scheduler.after(cutMs, undefined, () => {

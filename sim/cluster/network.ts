@@ -49,7 +49,7 @@ export class SimNetwork implements Link {
   readonly #cut = new Set<string>();
   /** Powered-off hosts, which do not even send resets. */
   readonly #poweredOff = new Set<string>();
-  /** Open stream ends, by owning process. */
+  /** Stream ends that are open or still deliver, by owning process. */
   readonly #streams = new Map<Endpoint, StreamEnd[]>();
   #nextPort = firstPort;
 
@@ -97,8 +97,12 @@ export class SimNetwork implements Link {
 
   /** Resets the connections of a process that died while its host stayed up. */
   abandon(endpoint: Endpoint): void {
-    for (const end of this.#streams.get(endpoint) ?? []) end.abandon();
+    for (const end of this.streamsOf(endpoint)) end.abandon();
     this.#streams.delete(endpoint);
+  }
+
+  streamsOf(endpoint: Endpoint): readonly StreamEnd[] {
+    return this.#streams.get(endpoint) ?? [];
   }
 
   powerOff(address: string): void {
@@ -199,7 +203,6 @@ export class SimNetwork implements Link {
   }
 
   #keep(endpoint: Endpoint, end: StreamEnd): void {
-    const ends = this.#streams.get(endpoint) ?? [];
-    this.#streams.set(endpoint, [...ends.filter(({ isClosed }) => !isClosed), end]);
+    this.#streams.set(endpoint, [...this.streamsOf(endpoint).filter(({ isSpent }) => !isSpent), end]);
   }
 }

@@ -1,7 +1,9 @@
 import { describe, expect, test } from "bun:test";
 import { runSeedsUntil, testSeed } from "../../test/support/seed.ts";
+import { patched } from "../agents/scenario.ts";
 import { clusterMutations } from "./mutations.ts";
 import { runClusterSeed, type ClusterRunOptions } from "./run.ts";
+import { StreamEnd } from "./stream.ts";
 import type { ClusterVerdict } from "./verdict.ts";
 
 const faultKinds = [
@@ -51,6 +53,34 @@ test("seeds pass, in brief, under every kind of fault, with and without ACLs", (
     },
   );
 }, 600_000);
+
+describe("during long partitions", () => {
+  const run = (seed: number): ClusterVerdict =>
+    runClusterSeed(seed, {
+      brief: true,
+      mutation: { plan: (plan) => ({ ...plan, serverCount: 3, cutRate: 150, cutMs: 30_000, crashRate: 0 }) },
+    });
+
+  test("no write is delivered after its agent has given it up", () => {
+    runSeedsUntil(["given up"], (seed) => {
+      const verdict = run(seed);
+      expect(verdict).toMatchObject({ seed, failure: undefined });
+      return [verdict.givenUpCount > 0 && "given up"];
+    });
+  }, 600_000);
+
+  test("a planted close instead of the reset delivers one", () => {
+    using _ = patched(
+      StreamEnd.prototype,
+      "reset",
+      () =>
+        function (this: StreamEnd) {
+          this.destroy();
+        },
+    );
+    runSeedsUntil([/delivered after/u], (seed) => [run(seed).failure]);
+  }, 600_000);
+});
 
 test("a seed replays identically, with or without logging", () => {
   const options: ClusterRunOptions = {

@@ -21,6 +21,7 @@ import { correctionWorldOf } from "./corrections.ts";
 import { ExpiryScenario } from "./expiry/scenario.ts";
 import { ExternalWorld } from "./external-world.ts";
 import { Faults } from "./faults.ts";
+import { GivenUpWrites } from "./given-up-writes.ts";
 import { HealthScenario } from "./health-world.ts";
 import type { SimHost } from "./host.ts";
 import { KvClients } from "./kv-clients.ts";
@@ -137,6 +138,7 @@ class World {
   readonly #clients: KvClients;
   readonly #watchers: Watchers;
   readonly #corrections: Corrections;
+  readonly #givenUp: GivenUpWrites;
   /** Absent if ACLs are disabled. */
   readonly #users: AclClients | undefined;
   #zones: ZoneScenario | undefined;
@@ -178,6 +180,7 @@ class World {
     const { scheduler, network, log } = this.#cluster;
     network.hasTcpBackoff = plan.raftMultiplier === defaultTiming && rng.fork("backoff").chance(3, 4);
     this.#corrections = new Corrections(correctionWorldOf(this.#cluster));
+    this.#givenUp = new GivenUpWrites(this.#cluster);
     this.#faults = new Faults({
       scheduler,
       network,
@@ -186,6 +189,7 @@ class World {
       rng: rng.fork("faults"),
       log,
       onShortOutage: (ms) => this.#abandonWrites(ms),
+      onCut: () => this.#givenUp.send(),
     });
     this.#clients = new KvClients({
       scheduler,
@@ -355,6 +359,7 @@ class World {
       leaderCount: this.#cluster.checkers.leaderCount,
       earlyElectionCount: this.#earlyElectionCount,
       corrections: this.#corrections.counts,
+      givenUpCount: this.#givenUp.count,
       pauses: {
         steps: this.#cluster.hosts.reduce((sum, { pauseCount }) => sum + pauseCount, 0),
         treeReads: this.#long?.treeCount ?? 0,

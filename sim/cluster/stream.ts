@@ -1,8 +1,8 @@
 /**
  * Simulated TCP connection with ordering, half-close, backpressure and resets.
  *
- * Data is retransmitted until a partition heals. A host whose process died responds with a reset; a powered-off host is
- * silent.
+ * Data is retransmitted until a partition heals, also after its socket is closed. Only a reset discards it. A host whose
+ * process died responds with a reset; a powered-off host is silent.
  */
 import type { Connection, ConnectionHandler, NetAddress } from "../../src/lib/net.ts";
 import { failure, retransmitMs, type Endpoint, type Link } from "./link.ts";
@@ -13,9 +13,11 @@ const highWaterBytes = 64 * 1024;
 const retryMs = 250;
 /** Linux's `TCP_RTO_MAX`. */
 const retransmitMsMax = 120_000;
+/** Time for which Linux retransmits for a closed socket, with the default `tcp_orphan_retries`. */
+const orphanMs = 100_000;
 
 type Item =
-  | { readonly kind: "bytes"; readonly bytes: Uint8Array }
+  | { readonly kind: "bytes"; readonly bytes: Uint8Array; onDelivery?: () => void }
   | { readonly kind: "end" }
   | { readonly kind: "reset" };
 
@@ -49,6 +51,8 @@ export function openStream(o: {
 export class StreamEnd implements Connection {
   readonly local: NetAddress;
   readonly remote: NetAddress;
+  /** The first byte sent, which selects the protocol of an RPC connection. */
+  firstByte: number | undefined;
   readonly #network: Link;
   readonly #endpoint: Endpoint;
   #peer: StreamEnd | undefined;
@@ -85,6 +89,7 @@ export class StreamEnd implements Connection {
 
   write(bytes: Uint8Array): boolean {
     if (this.#closing !== undefined || this.#hasEnded || bytes.length === 0) return true;
+    this.firstByte ??= bytes[0];
     this.#inFlightBytes += bytes.length;
     this.#send({ kind: "bytes", bytes });
     return this.#inFlightBytes <= highWaterBytes;
@@ -99,10 +104,25 @@ export class StreamEnd implements Connection {
 
   destroy(): void {
     if (this.#closing !== undefined) return;
-    this.#wire.length = 0;
     if (!this.#hasEnded) this.#send({ kind: "end" });
     this.#hasEnded = true;
     this.#close(undefined);
+    this.#network.scheduler.after(orphanMs, undefined, () => (this.#wire.length = 0));
+  }
+
+  /** Sends one segment, which a partition loses. The peer then learns of it when it next sends. */
+  reset(): void {
+    if (this.#closing !== undefined) return;
+    this.#wire.length = 0;
+    this.#refuse();
+    this.#close(undefined);
+  }
+
+  /** Calls back if bytes that hold `text`, and have not arrived yet, still reach an open socket. */
+  onDelivery(text: string, callback: () => void): void {
+    for (const item of this.#wire) {
+      if (item.kind === "bytes" && Buffer.from(item.bytes).includes(text)) item.onDelivery = callback;
+    }
   }
 
   pause(): void {
@@ -140,7 +160,9 @@ export class StreamEnd implements Connection {
     // The OS resets data sent to a dead process or a closed socket.
     const isUnwanted = peer.#endpoint.isOver || peer.#closing !== undefined;
     if (!isUnwanted) peer.#take(item);
-    else if (item.kind === "bytes") peer.#refuse();
+    if (item.kind !== "bytes") return;
+    if (isUnwanted) peer.#refuse();
+    else item.onDelivery?.();
   }
 
   /** Returns true if the next item must wait. If only acks are lost, items still arrive until the first timeout. */
@@ -169,8 +191,9 @@ export class StreamEnd implements Connection {
     return this.#network.reaches(near, far) && this.#network.reaches(far, near);
   }
 
-  get isClosed(): boolean {
-    return this.#isClosed;
+  /** True once it is closed, and has nothing left to deliver. */
+  get isSpent(): boolean {
+    return this.#isClosed && this.#wire.length === 0;
   }
 
   #refuse(): void {
@@ -190,7 +213,10 @@ export class StreamEnd implements Connection {
 
   #take(item: Item): void {
     if (this.#endpoint.isOver || this.#closing !== undefined) return;
-    if (item.kind === "reset") return this.#close(failure("ECONNRESET", this.remote));
+    if (item.kind === "reset") {
+      this.#wire.length = 0;
+      return this.#close(failure("ECONNRESET", this.remote));
+    }
     this.#inbox.push(item);
     this.#schedule();
   }

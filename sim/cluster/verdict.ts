@@ -16,6 +16,8 @@ export interface ClusterVerdict {
   readonly earlyElectionCount: number;
   /** See `Corrections.counts`. */
   readonly corrections: Readonly<Record<string, number>>;
+  /** Writes that an agent has given up during a partition. */
+  readonly givenUpCount: number;
   /** Pauses of long commands, and the reads that found their keys. */
   readonly pauses: { readonly steps: number; readonly treeReads: number };
   readonly demotionCount: number;

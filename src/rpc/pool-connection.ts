@@ -124,6 +124,10 @@ export class PoolConnection {
     this.#yamux.close();
   }
 
+  discard(): void {
+    this.#yamux.discard();
+  }
+
   #measured(roundTripMs: number): void {
     if (this.#estimator.record(roundTripMs) === "late") return this.ping();
     if (this.#estimator.needsSamples) {

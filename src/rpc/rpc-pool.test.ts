@@ -91,3 +91,31 @@ describe("a server that is declared dead", () => {
     expect(timeouts).toEqual([10_000, 1_000, 10_000]);
   });
 });
+
+test.each([
+  ["a server that is declared dead", "a reset"],
+  ["a failed keepalive", "a reset"],
+  ["the pool's close", "its end"],
+])("after %s, the server sees %s", async (cause, expected) => {
+  const server = { name: "s1", rpc: { host: "10.0.0.1", port: 8300 } };
+  const ends = { near: { host: "10.0.0.2", port: 1 }, far: server.rpc };
+  const [near, far] = connectionPair({ ...ends, defer: queueMicrotask, isCut: () => false });
+  const seen: string[] = [];
+  far.handle({
+    data: () => undefined,
+    ended: () => seen.push("its end"),
+    closed: (error) => error && seen.push("a reset"),
+  });
+  const clock = new ManualClock();
+  const net = { connect: () => Promise.resolve(near) } satisfies Pick<Net, "connect"> as unknown as Net;
+  const pool = new RpcPool({ net, clock }, serverPoolOptions);
+  const waiting = failure(pool.call(server, call));
+  await settled();
+
+  if (cause.includes("dead")) pool.lost(server.rpc);
+  else if (cause.includes("close")) pool.close();
+  await clock.pass(45_000);
+
+  expect(await waiting).toBeInstanceOf(RpcConnectionError);
+  expect(seen).toEqual([expected]);
+});

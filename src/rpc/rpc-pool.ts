@@ -272,12 +272,17 @@ export class RpcPool {
     }
   }
 
-  /** Marks a server as dead: fails its in-flight RPCs immediately and shortens its dial timeout. */
+  /** Resets the connection to a silent server. That fails its RPCs, and discards the bytes that have not reached it. */
+  discard(server: RpcServer): void {
+    this.#connections.get(keyOf(server))?.discard();
+  }
+
+  /** Marks a server as dead: discards its in-flight RPCs immediately and shortens its dial timeout. */
   lost(at: NetAddress): void {
     const address = hostPort(at);
     this.#lost.add(address);
     const isThere = ([key]: readonly [string, unknown]): boolean => key.endsWith(`\0${address}`);
-    for (const [, connection] of [...this.#connections].filter(isThere)) connection.close();
+    for (const [, connection] of [...this.#connections].filter(isThere)) connection.discard();
     for (const [, dialling] of [...this.#dialling].filter(isThere)) dialling.giveUp();
   }
 

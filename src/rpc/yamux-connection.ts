@@ -140,6 +140,11 @@ export class YamuxConnection {
     this.#close(undefined);
   }
 
+  /** Fails the session, so that a dialler resets its connection. */
+  discard(): void {
+    this.#close("the peer is silent");
+  }
+
   /** For `YamuxStream`. */
   send(streamId: number, bytes: Uint8Array): boolean {
     this.#session.writeWithHeadroom(streamId, bytes);
@@ -275,7 +280,9 @@ export class YamuxConnection {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.#timer?.[Symbol.dispose]();
-    const { connection, clock, closed } = this.#deps;
+    const { connection, role, clock, closed } = this.#deps;
+    // The calls of a failed session are given up. After a network cut, TCP would deliver them despite a close.
+    if (problem !== undefined && role === "dialler") connection.reset?.();
     connection.end();
     // Let the last write flush, but do not let a peer that never closes hold the socket.
     clock.after(lingerMs, () => connection.destroy());

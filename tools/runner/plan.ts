@@ -72,6 +72,7 @@ export const packageFiles: readonly string[] = [
 export const releaseFiles: readonly string[] = [
   "src/runtime/http/threads/listener.test.ts",
   "test/cluster/damage-each-file.test.ts",
+  "test/cluster/late-writes.test.ts",
   "test/interop/third-party-prometheus.test.ts",
   "test/interop/third-party-template.test.ts",
   "test/joining/remedies.test.ts",

@@ -132,7 +132,7 @@ export class ServerMonitor {
     } catch (error) {
       if (signal?.aborted === true) throw error;
       if (isServerFailure(error)) this.#recordFailure(server);
-      throw handle.kind === "write" ? withUnknownOutcome(error) : error;
+      throw handle.kind === "write" ? this.#giveUp(watch, error) : error;
     } finally {
       watch.remove(handle);
     }
@@ -141,6 +141,16 @@ export class ServerMonitor {
     return isOld && oldReply === "replace" && handle.kind === "read"
       ? this.#repeat(server, call, reply)
       : reply;
+  }
+
+  /** Returns the error of a failed write. Discards what a silent server has not received, which could undo a later write. */
+  #giveUp({ server, isSilent }: ServerWatch, error: unknown): unknown {
+    const reported = withUnknownOutcome(error);
+    if (isSilent && reported !== error) {
+      this.#deps.pool.discard(server);
+      this.#deps.grpc?.lost(server.rpc);
+    }
+    return reported;
   }
 
   /** Returns a promise while an unsent write should wait for the server; see `ServerWatch.awaitContact`. */

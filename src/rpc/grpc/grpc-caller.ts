@@ -24,7 +24,7 @@ export interface GrpcCaller {
    * `RpcConnectionError` if the connection fails.
    */
   call(server: Pick<RpcServer, "rpc" | "datacenter">, request: GrpcRequest): Promise<GrpcReply>;
-  /** Fails in-flight calls to a server that was declared dead. */
+  /** Resets the connections to a server that is silent or was declared dead, which fails their calls. */
   lost(at: NetAddress): void;
   /** Closes all connections and fails in-flight calls. */
   close(): void;

@@ -81,3 +81,23 @@ test("a call yields the message, the status error or the transport error, and le
   expect(await call("/echo")).toBeInstanceOf(RpcConnectionError);
   while (socketCount() > before) await new Promise((resolve) => setTimeout(resolve, 5));
 });
+
+test("a lost server's connection is reset, so that TCP delivers no call later", async () => {
+  const [received, ending] = [Promise.withResolvers<void>(), Promise.withResolvers<unknown>()];
+  const listener = await systemNet.listen({ host: "127.0.0.1", port: 0 }, (connection) =>
+    connection.handle({
+      data: () => received.resolve(),
+      ended: () => ending.resolve("an orderly end"),
+      closed: ending.resolve,
+    }),
+  );
+  const caller = openGrpcCaller(systemNet, leadingByte);
+  const request = { path: "/silence", metadata: {}, message, timeoutMs: 60_000 };
+  const waiting = caller.call({ rpc: listener.address }, request).catch((error: unknown) => error);
+  await received.promise;
+
+  caller.lost(listener.address);
+  expect(await ending.promise).toHaveProperty("errno", "ECONNRESET");
+  expect(await waiting).toBeInstanceOf(RpcConnectionError);
+  await listener.close();
+});

@@ -42,12 +42,9 @@ export function openGrpcCaller(
   options: GrpcCallerOptions = defaultGrpcCallerOptions,
 ): GrpcCaller {
   const connections = new Map<string, Promise<PooledConnection>>();
-  const end = (poolKeys: readonly string[]): void => {
-    for (const poolKey of poolKeys) {
-      connections.get(poolKey)?.then(
-        (pooled) => pooled.close(),
-        () => undefined,
-      );
+  const end = (keySuffix: string, close: (pooled: PooledConnection) => void): void => {
+    for (const [poolKey, made] of connections) {
+      if (poolKey.endsWith(keySuffix)) made.then(close, () => undefined);
     }
   };
 
@@ -75,8 +72,8 @@ export function openGrpcCaller(
       if (!pooled.isOpen) pooled = await connectionTo(server);
       return pooled.call(request);
     },
-    lost: (at) => end([...connections.keys()].filter((poolKey) => poolKey.endsWith(` ${hostPort(at)}`))),
-    close: () => end([...connections.keys()]),
+    lost: (at) => end(` ${hostPort(at)}`, (pooled) => pooled.discard()),
+    close: () => end("", (pooled) => pooled.close()),
   };
 }
 
@@ -140,6 +137,12 @@ class PooledConnection {
     this.#connection.destroy();
   }
 
+  /** Also drops the requests that have not reached the server. */
+  discard(): void {
+    this.#connection.reset?.();
+    this.close();
+  }
+
   #startIdleTimer(): void {
     this.#timer?.[Symbol.dispose]();
     if (this.isOpen) this.#timer = startTimer(this.#options.idleMs, () => this.close());
@@ -149,7 +152,7 @@ class PooledConnection {
     this.#timer?.[Symbol.dispose]();
     this.#timer = startTimer(this.#options.keepaliveMs, () => {
       if (!this.isOpen) return;
-      this.#timer = startTimer(this.#options.keepaliveTimeoutMs, () => this.close());
+      this.#timer = startTimer(this.#options.keepaliveTimeoutMs, () => this.discard());
       this.#session.ping(() => {
         if (this.#callCount > 0 && this.isOpen) this.#schedulePing();
       });

@@ -12,6 +12,7 @@ export class SocketConnection implements Connection {
   readonly local: NetAddress;
   readonly remote: NetAddress;
   readonly #socket: Socket;
+  readonly #tcp: Socket;
   #handler: ConnectionHandler | undefined;
   #error: Error | undefined;
   #isEnded = false;
@@ -27,8 +28,10 @@ export class SocketConnection implements Connection {
     this.#handler?.closed(this.#error);
   };
 
-  constructor(socket: Socket) {
+  /** `tcp` is the socket below a TLS socket, which Node cannot reset. */
+  constructor(socket: Socket, tcp: Socket = socket) {
     this.#socket = socket;
+    this.#tcp = tcp;
     this.local = { host: peerHost(socket.localAddress), port: socket.localPort ?? 0 };
     this.remote = { host: peerHost(socket.remoteAddress), port: socket.remotePort ?? 0 };
     socket.pause();
@@ -83,10 +86,11 @@ export class SocketConnection implements Connection {
 
   reset(): void {
     try {
-      if (!this.#socket.destroyed) this.#socket.resetAndDestroy();
+      if (!this.#tcp.destroyed) this.#tcp.resetAndDestroy();
+      this.destroy();
     } catch {
       // Node resets only plain TCP sockets.
-      this.#socket.destroy();
+      this.destroy();
     }
   }
 

@@ -128,14 +128,14 @@ export function secureClient(
       timer[Symbol.dispose]();
       secure.off("error", failed);
       secure.off("close", closed);
-      resolve(secured(secure));
+      resolve(secured(secure, socket));
     });
   });
 }
 
 /** Call this synchronously from the socket's event, so that the socket always has an error listener. */
-function secured(socket: TLSSocket): Secured {
-  return { socket, connection: new SocketConnection(socket) };
+function secured(socket: TLSSocket, tcp?: Socket): Secured {
+  return { socket, connection: new SocketConnection(socket, tcp) };
 }
 
 function wrongName(wanted: string, names: string | undefined): string {
