@@ -6,17 +6,24 @@ import { until } from "../../src/runtime/testing/until.ts";
 import { testAuthority } from "../../src/runtime/tls/testing/authority.ts";
 import { Cluster, type ClusterAgent } from "../../tools/harness/cluster.ts";
 import { have, haveProgram } from "../../tools/harness/needs.ts";
+import { run } from "../../tools/harness/programs.ts";
 import * as servers from "../../tools/harness/server-cluster.ts";
 import { toolCache } from "../../tools/harness/tool-cache.ts";
 
 const consul = process.env["PROCONSUL_TEST_CONSUL"] ?? join(toolCache, "consul-1.7", "bin", "consul");
 const canRun =
-  have("links that can be cut", servers.partitionsUnavailable) && haveProgram(consul, ["version"]);
+  have("links that can be cut", servers.partitionsUnavailable) &&
+  haveProgram("nft", ["--version"]) &&
+  haveProgram(consul, ["version"]);
 
 /** Exceeds the 5 s for which an agent waits for a leader that has a successor. */
 const cutMs = 8_000;
 /** With its backoff, TCP sends the lost segment again about 13 s after the start of the cut. */
 const retransmissionMs = 9_000;
+const dropAll = `table ip cut {
+  chain input { type filter hook input priority 0; policy drop; }
+  chain output { type filter hook output priority 0; policy drop; }
+}`;
 
 async function startAgents(cluster: Cluster, hasTls: boolean): Promise<ClusterAgent[]> {
   const authority = await testAuthority(cluster.folder);
@@ -61,17 +68,24 @@ test.if(canRun).each([false, true])(
     const leader = agents.find((agent) => address.startsWith(`${agent.address}:`))!;
     const others = agents.filter((agent) => agent !== leader);
 
-    cluster.network.cut(
-      [leader.host],
-      others.map(({ host }) => host),
-    );
-    const delivered = Bun.sleep(cutMs)
-      .then(() => cluster.network.heal())
-      .then(() => Bun.sleep(retransmissionMs));
-    const attempts = await Promise.all(
-      others.map(async (agent) => [...(await insist(agent, "old")), ...(await insist(agent, "new"))]),
-    );
-    await delivered;
+    const nft = (rules: string): Promise<string> => {
+      const [program, ...argv] = cluster.network.on(leader.host, ["nft", "-f", "-"]);
+      return run(program, argv, rules);
+    };
+
+    // Each agent writes without a pause, so that the cut catches a write on its way.
+    const cut = { hasEnded: false };
+    const writers = others.map(async (agent) => {
+      let statuses = [200];
+      while (statuses.length === 1 && !cut.hasEnded) statuses = await insist(agent, "old");
+      await insist(agent, "new");
+      return statuses;
+    });
+    await nft(dropAll);
+    await Bun.sleep(cutMs);
+    await nft("flush ruleset");
+    cut.hasEnded = true;
+    const [attempts] = await Promise.all([Promise.all(writers), Bun.sleep(retransmissionMs)]);
 
     expect(attempts.flat()).toContain(500);
     const read = (agent: ClusterAgent) =>
