@@ -223,7 +223,7 @@ test.concurrent(
     // The issued configuration is persisted, so an expired token suffices now.
     const again = await withToken("c4", issue({ sub: "c4", exp: 1 }));
     await until("a write after the restart", () => put(again, "a", "d"), waitOptions);
-    expect(again.output()).toMatch(/read persisted configuration.*\n==> Starting/u);
+    expect(again.output()).toMatch(/auto-config\.json.*\n==> Starting/u);
     const told = await again.send("/v1/agent/self");
     for (const text of [told.text, ...agents.all.map((one) => one.output())]) {
       expect(text).not.toContain(token.slice(0, 20));

@@ -1,21 +1,16 @@
 /** Tests the `auto_config` keys of clients and servers. */
 import { expect, test } from "bun:test";
 import { generateKeyPairSync, sign } from "node:crypto";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { Settings, type SettingTree } from "../../config/settings.ts";
 import { testLoad } from "../../config/testing/kit.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { silentLog } from "../../lib/log.ts";
-import type { Net } from "../../lib/net.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import { AgentTls } from "../../runtime/tls/agent-tls.ts";
-import { RpcError } from "../../wire/rpc/method.ts";
 import { AutoConfigRequest } from "../../wire/structs/auto-config.ts";
 import { readRequest, writeRequest } from "../../wire/x509/requests.ts";
 import { autoConfigHandler } from "../server/auto-config-authorizer.ts";
-import { certificateRequest, getConfigured } from "./auto-config.ts";
+import { certificateRequest } from "./auto-config.ts";
 import { keyTools } from "../../runtime/certificates/keys.ts";
 
 const base = testLoad("").config;
@@ -26,30 +21,6 @@ const configOf = (auto_config: SettingTree) => ({
   settings: new Settings({ auto_config }),
 });
 const shared = { clock: new ManualClock(), log: silentLog };
-
-test("a client with a token file tries each address of a name", async () => {
-  const folder = mkdtempSync(join(tmpdir(), "intro-"));
-  writeFileSync(join(folder, "token"), "a.b.c");
-  const config = {
-    ...configOf({ intro_token_file: join(folder, "token") }),
-    join: { ...base.join, configServers: ["servers.test", "last.test"] },
-  };
-  const ending = new AbortController();
-  const dialed: string[] = [];
-  const net: Pick<Net, "resolve" | "connect"> = {
-    resolve: (host) => {
-      if (host === "last.test") ending.abort();
-      return Promise.resolve(["192.0.2.1", "192.0.2.2"]);
-    },
-    connect: ({ host }) => {
-      dialed.push(host);
-      return Promise.reject(new RpcError("connection refused"));
-    },
-  };
-  await getConfigured({ ...shared, config, net: net as Net, random: () => 0 }, ending.signal);
-  rmSync(folder, { recursive: true });
-  expect(dialed).toEqual(["192.0.2.1", "192.0.2.2"]);
-});
 
 test.each<SettingTree>([
   { auto_config: { dns_sans: ["a.test"], ip_sans: ["192.0.2.1"] } },

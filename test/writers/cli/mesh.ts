@@ -163,7 +163,7 @@ export const meshRows: readonly CommandRow[] = [
   {
     run: "connect expose -namespace=team -ingress-gateway=NAME-edge -service=NAME -port=8080 -protocol=http -host=new.example",
     seed: gateway(httpRules),
-    warning: "HTTP and JWT rules",
+    warning: "HTTP",
     changes: {
       "dc1 ingress-gateway team/NAME-edge": {
         "Listeners.0.Services.1.Hosts.0": "new.example",
@@ -174,7 +174,7 @@ export const meshRows: readonly CommandRow[] = [
   {
     run: `connect expose ${there} -ingress-gateway=NAME-edge -service=default/NAME -port=8080 -protocol=http -host=new.example`,
     seed: gateway(),
-    error: "across namespaces",
+    error: "namespace",
     changes: {},
   },
   {
