@@ -32,7 +32,8 @@ import { renderJsonLine, renderText, type LogHub } from "../runtime/logging/text
 import { createAgentHost, type AgentHostDeps } from "./agent-host.ts";
 import { agentReload, agentSettings, type ReloadInput } from "./agent-settings.ts";
 import type { AgentCore } from "./agent-core.ts";
-import { issuedTls, type Enrolment } from "./client/auto-config.ts";
+import type { Enrolment } from "./client/auto-config.ts";
+import { issuedTls } from "./client/issued-tls.ts";
 import { createAgentWatches } from "./agent-watches.ts";
 import { CertificateExpiry } from "./certificates/expiry.ts";
 import { OwnCertificates } from "./certificates/own-certificates.ts";

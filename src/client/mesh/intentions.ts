@@ -1,4 +1,6 @@
 /** Intentions: which services may connect to which. */
+import { anyNamespace, foldNamespace } from "../../domain/namespaces.ts";
+import { listAt } from "../../lib/text/json-path.ts";
 import * as wireIntention from "../../wire/structs/intention.ts";
 import { call, send } from "../http/api.ts";
 import { StatusError } from "../http/errors.ts";
@@ -92,6 +94,57 @@ export async function matchIntentions(
 ): Promise<readonly ShownIntention[]> {
   const given = { query: { by, name }, to: mapOf(listOf(toRow)) };
   return ((await call(client, "GET /v1/connect/intentions/match", given))[name] ?? []).map(shown);
+}
+
+const toMatch = pickOf(wireIntention.Intention, {
+  SourcePeer: true,
+  SourceNS: true,
+  SourceName: true,
+  DestinationNS: true,
+  DestinationName: true,
+  Action: true,
+  Description: true,
+  Permissions: listOf(anyValue),
+  JWT: anyValue,
+});
+
+export interface DecidingIntention extends Pick<ShownIntention, "action" | "description"> {
+  /** True if it names both services, and false if it applies through a wildcard. */
+  readonly isExact: boolean;
+  /** True if HTTP permissions or a JWT requirement decide on each request. */
+  readonly hasRequestRules: boolean;
+}
+
+/**
+ * Returns the intention with the highest precedence between two services of the request's namespace, if any applies.
+ * `namespace` is that namespace as far as the caller knows it, since a token can imply another.
+ */
+export async function findDecidingIntention(
+  client: HttpClient,
+  { source, destination }: Connection,
+  namespace: string,
+): Promise<DecidingIntention | undefined> {
+  const given = { query: { by: "destination", name: destination }, to: mapOf(listOf(toMatch)) };
+  const rows = (await call(client, "GET /v1/connect/intentions/match", given))[destination] ?? [];
+
+  // The destinations show how the servers have resolved the namespace.
+  const resolved =
+    rows.find(({ DestinationNS }) => DestinationNS !== anyNamespace)?.DestinationNS || namespace;
+  const row = rows.find(
+    ({ SourcePeer, SourceNS, SourceName }) =>
+      SourcePeer === "" &&
+      [source, "*"].includes(SourceName) &&
+      [foldNamespace(resolved), anyNamespace].includes(foldNamespace(SourceNS)),
+  );
+  if (row === undefined) return undefined;
+
+  const requiresJwt = row.Action === "allow" && listAt(row.JWT, "Providers").length > 0;
+  return {
+    action: row.Action,
+    description: row.Description,
+    isExact: row.SourceName === source && row.DestinationName === destination,
+    hasRequestRules: row.Permissions.length > 0 || requiresJwt,
+  };
 }
 
 /** Reports whether a connection would be allowed. */

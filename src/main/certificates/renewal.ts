@@ -6,7 +6,9 @@ import type { AgentTls } from "../../runtime/tls/agent-tls.ts";
 import { isServer, joinAddresses } from "../../wire/gossip/agent-tags.ts";
 import { connectCaSign } from "../../wire/rpc/connect-ca-methods.ts";
 import { pushedCertificate, pushedRoots, type AutoConfigResponse } from "../../wire/structs/auto-config.ts";
-import { certificateRequest, hasOtherNames, issuedTls, storeResponse } from "../client/auto-config.ts";
+import { storeResponse } from "../client/auto-config-file.ts";
+import { certificateRequest, hasOtherNames } from "../client/certificate-request.ts";
+import { issuedTls } from "../client/issued-tls.ts";
 import { followRoots, type AgentIdentity, type RenewalDeps } from "./follow-roots.ts";
 
 export interface AutoConfigRenewalDeps extends RenewalDeps {

@@ -10,7 +10,7 @@ import { AgentTls } from "../../runtime/tls/agent-tls.ts";
 import { AutoConfigRequest } from "../../wire/structs/auto-config.ts";
 import { readRequest, writeRequest } from "../../wire/x509/requests.ts";
 import { autoConfigHandler } from "../server/auto-config-authorizer.ts";
-import { certificateRequest } from "./auto-config.ts";
+import { certificateRequest } from "./certificate-request.ts";
 import { keyTools } from "../../runtime/certificates/keys.ts";
 
 const base = testLoad("").config;

@@ -19,7 +19,7 @@ import {
   type AgentIdentity,
   type RenewalDeps,
 } from "../certificates/follow-roots.ts";
-import { certificateRequest } from "./auto-config.ts";
+import { certificateRequest } from "./certificate-request.ts";
 
 const callTimeoutMs = 30_000;
 const retryPolicy = { firstMs: 1_000, maxMs: 60_000 };

@@ -96,6 +96,7 @@ test.each([
   [["-ingress-gateway=in", "-port=80"], /-service/u],
   [["-service=web", "-port=80"], /-ingress-gateway/u],
   [["-ingress-gateway=in", "-service=web"], /-port/u],
+  [[...flags, "-service=default/"], /-service/u],
   [[...flags, "-service=team/web"], /namespace/u],
   [[...flags, "-service=part/default/web"], /namespace|partition/u],
   [[...flags, "-ingress-gateway=team/in"], /namespace/u],
@@ -213,6 +214,36 @@ test.each<[string, Record<string, object>, boolean]>([
   expect(outcome.intentions).toEqual(isWritten ? [{ Action: "allow" }] : []);
   expect(outcome.stdout.includes(intentionLine)).toBe(isWritten);
   expect(outcome.stderr).toMatch(isWritten ? /^$/u : /HTTP/u);
+});
+
+test.each([
+  ["allow", []],
+  ["deny", [{ Action: "allow" }]],
+])("a JWT requirement of all destinations, with the action %p, leads to %j", async (Action, written) => {
+  const JWT = { Providers: [{ Name: "okta" }] };
+  const outcome = await expose(http, { intentions: { "*": { DestinationName: "*", Action, JWT } } });
+
+  expect([outcome.exit, outcome.intentions]).toEqual([0, written]);
+  expect(outcome.stderr.includes("JWT")).toBe(written.length === 0);
+});
+
+test("keeps the HTTP rules for a new gateway in the token's namespace", async () => {
+  const outcome = await expose(http, { intentions: { "team/*": { ...httpRules, DestinationNS: "team" } } });
+  expect(outcome).toMatchObject({ exit: 0, intentions: [], stderr: expect.stringContaining("HTTP") });
+});
+
+test("adds an intention beside the gateway's allow for all destinations", async () => {
+  const outcome = await expose(flags, { intentions: { in: { Action: "allow", DestinationName: "*" } } });
+  expect(outcome.intentions).toEqual([{ Action: "allow" }]);
+});
+
+test("accepts the namespace of -namespace as a prefix, and a protocol in any case", async () => {
+  const entry = { Namespace: "team", Listeners: [{ Port: 80, Protocol: "http" }] };
+  const argv = [...flags, "-namespace=team", "-service=team/web", "-protocol=HTTP"];
+  const { exit, entries } = await expose(argv, { entry });
+
+  const Listeners = [{ Port: 80, Protocol: "http", Services: [{ Name: "web" }] }];
+  expect([exit, entries[0]?.["Listeners"]]).toEqual([0, Listeners]);
 });
 
 test.each<[Step, FakeReply]>([

@@ -22,13 +22,13 @@ async function requestTimes(abortMs?: number): Promise<readonly number[]> {
 
 test("pauses grow from 100 ms to 5 s, and no request begins after two minutes", async () => {
   const times = await requestTimes();
-  expect(times.slice(0, 8)).toEqual([100, 300, 700, 1_500, 3_100, 6_300, 11_300, 16_300]);
+  expect(times.slice(0, 8)).toEqual([0, 100, 300, 700, 1_500, 3_100, 6_300, 11_300]);
   expect(times.at(-1)).toBeWithin(115_000, 120_000);
 });
 
 test.each([
-  { abortMs: 50, expected: [] },
-  { abortMs: 500, expected: [100, 300] },
+  { abortMs: 50, expected: [0] },
+  { abortMs: 500, expected: [0, 100, 300] },
 ])("no request follows an abort after $abortMs ms", async ({ abortMs, expected }) => {
   expect(await requestTimes(abortMs)).toEqual([...expected]);
 });

@@ -1,17 +1,15 @@
 /**
  * The AWS Private CA provider. Uses the configured CA, or creates one and stores its ARN in the provider state.
  *
- * Source: AWS Private CA's API reference, and Consul's provider_aws.go for the tags, the state's key and the error
- * messages.
+ * Source: AWS Private CA's API reference, and Consul's provider_aws.go for the state's key.
  */
-import { partitionOf } from "../../../aws/partitions.ts";
-import * as codes from "../../../domain/errors/codes.ts";
 import {
   CaSettingsError,
   CaSettingsReader,
   commonSettings,
   type CommonCaSettings,
 } from "../../../config/build/ca-settings.ts";
+import * as codes from "../../../domain/errors/codes.ts";
 import { renderSpiffeId, trustDomainOf } from "../../../domain/spiffe.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import { stringMember, textAt } from "../../../lib/text/json-path.ts";
@@ -20,28 +18,20 @@ import type { ParsedCsr } from "../../../wire/x509/requests.ts";
 import { CaError } from "../ca-store.ts";
 import type { ExternalProviderDeps } from "../external.ts";
 import { checkIntermediateRequest } from "../intermediate-rules.ts";
-import { caCommonName } from "../names.ts";
 import type { ActiveConfig, CaProvider, ProviderConfig, ProviderState } from "../provider.ts";
 import { withLineEnd } from "../roots.ts";
 import { AwsClient, AwsError } from "./client.ts";
 import { poll } from "./poll.ts";
+import { createRequest, dayMs, issueRequest, type CertificateOrder } from "./requests.ts";
 
-const dayMs = 86_400_000;
 const arnKey = "CA_ARN";
+
+type Reply = Readonly<Record<string, unknown>>;
 
 interface AwsSettings extends CommonCaSettings {
   readonly existingArn: string;
   readonly deletesOnExit: boolean;
 }
-
-/** AWS's template and the setting with the lifetime, for each kind of certificate. */
-const profiles = {
-  root: { template: "RootCACertificate", ttl: "rootTtlMs" },
-  intermediate: { template: "SubordinateCACertificate_PathLen0", ttl: "intermediateTtlMs" },
-  leaf: { template: "EndEntityCertificate", ttl: "leafTtlMs" },
-} as const;
-
-type Profile = (typeof profiles)[keyof typeof profiles];
 
 function awsSettings(given: JsonObject): AwsSettings {
   const values = new CaSettingsReader(given);
@@ -79,8 +69,8 @@ export class AwsProvider implements CaProvider {
     const provider = new AwsProvider(deps, config, await AwsClient.open(deps, arn));
     provider.#arn = arn;
     try {
-      const status = arn === "" ? await provider.#create() : await provider.#status();
-      await provider.#activate(status);
+      if (arn === "") await provider.#create();
+      await provider.#activate();
     } catch (error) {
       await provider.abandon();
       throw error;
@@ -92,8 +82,70 @@ export class AwsProvider implements CaProvider {
     return this.#arn === "" ? null : { [arnKey]: this.#arn };
   }
 
-  #call(action: string, more: object = {}): Promise<Readonly<Record<string, unknown>>> {
+  #send(action: string, more: object = {}): Promise<Reply> {
     return this.#client.call(action, { CertificateAuthorityArn: this.#arn, ...more });
+  }
+
+  /** Wraps every request: after a failure, the leader would start over and create another billed CA. */
+  #poll<Value>(subject: string, send: () => Promise<Value | undefined>): Promise<Value> {
+    return poll({ clock: this.#deps.clock, signal: this.#client.stopped }, subject, send);
+  }
+
+  #call(action: string, more: object = {}): Promise<Reply> {
+    return this.#poll(action, () => this.#send(action, more));
+  }
+
+  async #create(): Promise<void> {
+    const action = "CreateCertificateAuthority";
+    const body = createRequest(this.#config, this.#settings.key, this.#deps.uuid());
+    this.#mayHaveCreated = true;
+    const created = await this.#poll(action, () => this.#client.call(action, body));
+    this.#arn = stringMember(created, "CertificateAuthorityArn");
+  }
+
+  /** Waits until the CA exists, and self-signs a primary's. A secondary's stays pending until `acceptIntermediate`. */
+  async #activate(): Promise<void> {
+    const status = await this.#poll(`the creation of ${this.#arn}`, async () => {
+      const current = textAt(
+        await this.#send("DescribeCertificateAuthority"),
+        "CertificateAuthority",
+        "Status",
+      );
+      return current === "CREATING" ? undefined : current;
+    });
+    if (status === "ACTIVE") return;
+    if (status !== "PENDING_CERTIFICATE") {
+      throw new CaError(`the private CA ${this.#arn} is unusable: its status is ${status || "unknown"}`);
+    }
+    if (!this.#config.isPrimary) return;
+
+    const csr = await this.#fetchCsr();
+    const root = await this.#issue({ csr, template: "RootCACertificate", ttlMs: this.#settings.rootTtlMs });
+    await this.#call("ImportCertificateAuthorityCertificate", { Certificate: btoa(root) });
+  }
+
+  async #fetchCsr(): Promise<string> {
+    return stringMember(await this.#call("GetCertificateAuthorityCsr"), "Csr");
+  }
+
+  /** Orders a certificate, and waits for it. */
+  async #issue(order: CertificateOrder): Promise<string> {
+    const body = issueRequest(
+      order,
+      { key: this.#settings.key, region: this.#client.region },
+      this.#deps.uuid(),
+    );
+    const issued = await this.#poll("IssueCertificate", () => {
+      const sending = this.#send("IssueCertificate", body);
+      // Agents retry a leaf with their own backoff, so the leader adds no load.
+      return order.template === "EndEntityCertificate" ? sending.catch(throwAsRateLimit) : sending;
+    });
+
+    const CertificateArn = stringMember(issued, "CertificateArn");
+    return this.#poll(`the certificate ${CertificateArn}`, async () => {
+      const pem = stringMember(await this.#send("GetCertificate", { CertificateArn }), "Certificate");
+      return pem === "" ? undefined : withLineEnd(pem);
+    });
   }
 
   async root(): Promise<string> {
@@ -112,13 +164,18 @@ export class AwsProvider implements CaProvider {
   }
 
   sign(request: ParsedCsr): Promise<string> {
-    return this.#issue(profiles.leaf, request.pem);
+    return this.#issue({
+      csr: request.pem,
+      template: "EndEntityCertificate",
+      ttlMs: this.#settings.leafTtlMs,
+    });
   }
 
   async signIntermediate(request: ParsedCsr): Promise<string> {
     const host = trustDomainOf(this.#config.clusterId);
     checkIntermediateRequest(request, renderSpiffeId({ kind: "signing", host }));
-    return this.#issue(profiles.intermediate, request.pem);
+    const ttlMs = this.#settings.intermediateTtlMs;
+    return this.#issue({ csr: request.pem, template: "SubordinateCACertificate_PathLen0", ttlMs });
   }
 
   crossSign(): Promise<string> {
@@ -126,13 +183,13 @@ export class AwsProvider implements CaProvider {
   }
 
   async requestIntermediate(): Promise<{ readonly request: string; readonly opaque: string }> {
-    return { request: stringMember(await this.#call("GetCertificateAuthorityCsr"), "Csr"), opaque: "" };
+    return { request: await this.#fetchCsr(), opaque: "" };
   }
 
   async acceptIntermediate(signed: { readonly intermediate: string; readonly root: string }): Promise<void> {
     await this.#call("ImportCertificateAuthorityCertificate", {
-      Certificate: base64(signed.intermediate),
-      CertificateChain: base64(signed.root),
+      Certificate: btoa(signed.intermediate),
+      CertificateChain: btoa(signed.root),
     });
   }
 
@@ -169,100 +226,11 @@ export class AwsProvider implements CaProvider {
   stop(): void {
     this.#client.stop();
   }
-
-  /** Creates a CA, and returns its first status other than CREATING. */
-  async #create(): Promise<string> {
-    const request = creationRequest(this.#config, this.#settings, this.#deps.uuid());
-    this.#mayHaveCreated = true;
-    const reply = await this.#client.call("CreateCertificateAuthority", request);
-    this.#arn = stringMember(reply, "CertificateAuthorityArn");
-
-    return this.#poll("Private CA", async () => {
-      const status = await this.#status();
-      return status === "CREATING" ? undefined : status;
-    });
-  }
-
-  /** Returns "" if AWS reports no status. */
-  async #status(): Promise<string> {
-    return textAt(await this.#call("DescribeCertificateAuthority"), "CertificateAuthority", "Status");
-  }
-
-  /** Self-signs a root that has no certificate yet. Rejects if the CA is unusable. */
-  async #activate(status: string): Promise<void> {
-    if (status === "ACTIVE") return;
-    if (status !== "PENDING_CERTIFICATE") {
-      throw new CaError(`the configured PCA is not active: status is ${status || "undefined"}`);
-    }
-    // A subordinate gets its certificate through `acceptIntermediate`.
-    if (!this.#config.isPrimary) return;
-
-    const { request } = await this.requestIntermediate();
-    const root = await this.#issue(profiles.root, request);
-    await this.#call("ImportCertificateAuthorityCertificate", { Certificate: base64(root) });
-  }
-
-  /** Orders a certificate and waits for it. Never repeats the order, because AWS bills each one. */
-  async #issue(profile: Profile, csr: string): Promise<string> {
-    try {
-      return await this.#collect(await this.#order(profile, csr));
-    } catch (error) {
-      throw isRateLimit(error) ? new CaError(codes.signRate.text, { cause: error }) : error;
-    }
-  }
-
-  /** Returns the ARN of the future certificate. */
-  async #order({ template, ttl }: Profile, csr: string): Promise<string> {
-    const reply = await this.#call("IssueCertificate", {
-      Csr: base64(csr),
-      SigningAlgorithm: algorithmsOf(this.#settings).SigningAlgorithm,
-      TemplateArn: `arn:${partitionOf(this.#client.region).id}:acm-pca:::template/${template}/V1`,
-      IdempotencyToken: this.#deps.uuid(),
-      Validity: { Type: "DAYS", Value: Math.max(1, Math.floor(this.#settings[ttl] / dayMs)) },
-    });
-    return stringMember(reply, "CertificateArn");
-  }
-
-  #collect(certificateArn: string): Promise<string> {
-    return this.#poll(`certificate ${certificateArn}`, async () => {
-      const { Certificate } = await this.#call("GetCertificate", { CertificateArn: certificateArn });
-      return typeof Certificate === "string" ? withLineEnd(Certificate) : undefined;
-    });
-  }
-
-  #poll(subject: string, read: () => Promise<string | undefined>): Promise<string> {
-    return poll({ clock: this.#deps.clock, signal: this.#client.stopped }, subject, read);
-  }
 }
 
-/** Builds the body of CreateCertificateAuthority. `uniqueId` must be new for each CA. */
-function creationRequest(config: ProviderConfig, settings: AwsSettings, uniqueId: string): object {
-  const { clusterId, datacenter, isPrimary } = config;
-  return {
-    CertificateAuthorityType: isPrimary ? "ROOT" : "SUBORDINATE",
-    CertificateAuthorityConfiguration: {
-      ...algorithmsOf(settings),
-      Subject: { CommonName: caCommonName({ provider: "aws", uniqueId, clusterId, isPrimary }) },
-    },
-    RevocationConfiguration: { CrlConfiguration: { Enabled: false } },
-    IdempotencyToken: uniqueId,
-    Tags: [
-      { Key: "consul_cluster_id", Value: clusterId },
-      { Key: "consul_datacenter", Value: datacenter },
-    ],
-  };
-}
-
-function algorithmsOf({ key }: AwsSettings): Record<"KeyAlgorithm" | "SigningAlgorithm", string> {
-  return key.type === "ec"
-    ? { KeyAlgorithm: "EC_prime256v1", SigningAlgorithm: "SHA256WITHECDSA" }
-    : { KeyAlgorithm: `RSA_${key.bits}`, SigningAlgorithm: "SHA256WITHRSA" };
-}
-
-function isRateLimit(error: unknown): boolean {
-  return error instanceof AwsError && (error.isThrottling || error.kind === "LimitExceededException");
-}
-
-function base64(text: string): string {
-  return btoa(text);
+/** Rethrows throttling and an exceeded quota as the rate limit that agents recognize, and other errors unchanged. */
+function throwAsRateLimit(error: unknown): never {
+  const isLimit =
+    error instanceof AwsError && (error.isThrottling || error.kind === "LimitExceededException");
+  throw isLimit ? new CaError(codes.signRate.text, { cause: error }) : error;
 }

@@ -13,12 +13,12 @@ const template = (name: string): string => `arn:aws:acm-pca:::template/${name}/V
 const rateLimit = new RegExp(`^${RegExp.escape(codes.signRate.text)}$`, "u");
 
 test.each([
-  ["ec", 256, "EC_prime256v1", "SHA256WITHECDSA"],
-  ["rsa", 2048, "RSA_2048", "SHA256WITHRSA"],
-  ["rsa", 4096, "RSA_4096", "SHA256WITHRSA"],
+  { type: "ec", bits: 256, KeyAlgorithm: "EC_prime256v1", SigningAlgorithm: "SHA256WITHECDSA" },
+  { type: "rsa", bits: 2048, KeyAlgorithm: "RSA_2048", SigningAlgorithm: "SHA256WITHRSA" },
+  { type: "rsa", bits: 4096, KeyAlgorithm: "RSA_4096", SigningAlgorithm: "SHA256WITHRSA" },
 ])(
-  "a primary gets a self-signed root with a key of %s %d",
-  async (type, bits, KeyAlgorithm, SigningAlgorithm) => {
+  "a primary gets a self-signed root with a key of $type $bits",
+  async ({ type, bits, KeyAlgorithm, SigningAlgorithm }) => {
     const aws = new ScriptedCa();
     const provider = await aws.open({ PrivateKeyType: type, PrivateKeyBits: bits });
 

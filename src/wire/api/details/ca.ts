@@ -72,7 +72,8 @@ before they expire. The region comes from \`AWS_REGION\`, the profile, the CA's 
 selects the partition, such as China or GovCloud.
 
 Throttled requests and server errors are retried five times with jittered exponential backoff, for up to 16 seconds. If
-AWS still throttles, the agent requests its certificate again later.`;
+AWS still throttles a leaf certificate, the agent requests it again later. The leader repeats other throttled requests,
+and those that AWS reports as in progress, for up to two minutes.`;
 
 export const leafDetails = `The agent renews a certificate at a random time between 60 % and 90 % of its lifetime. After a root rotation it renews
 all of them within about 30 seconds, or longer in a large cluster. It evicts a certificate from its cache after three
