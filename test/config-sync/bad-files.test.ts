@@ -1,4 +1,4 @@
-/** `config sync` names a bad file with its line, before it writes anything. */
+/** `config sync` names a bad file before it writes anything. The line is 1 unless the error has a position or a field. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { defaults, readRule, World } from "./world.ts";
 
@@ -10,7 +10,7 @@ const sources = (last: string, count = 1): string =>
   `Kind = "service-intentions"\nName = "db"\nSources = [\n${Array.from({ length: count }, (_, at) => `  { Name = "s${at}", Action = "allow" },\n`).join("")}  {\n    Name = "web"\n    ${last}\n  },\n]\n`;
 const cases: readonly (readonly [path: string, text: string, line: number, message: string])[] = [
   ["policies/p.hcl", `${readRule}\nkey "a" { policy = }\n`, 3, "Failed to parse"],
-  ["policies/p.hcl", `${readRule}key "a" {\n  policy = "wrte"\n}\n${readRule}`, 3, "Invalid key policy"],
+  ["policies/p.hcl", `${readRule}key "a" {\n  policy = "wrte"\n}\n${readRule}`, 1, "Invalid key policy"],
   ["policies/p q.hcl", readRule, 1, "invalid Name"],
   ["policies/global-management.hcl", readRule, 1, "it is built in"],
   ["policies/p.json", "{}", 1, "NAME.hcl, which also takes rules in JSON"],
@@ -22,7 +22,7 @@ const cases: readonly (readonly [path: string, text: string, line: number, messa
   [
     "queries/q.json",
     '{\n"Service": {"Service": "a"},\n"Template": {"Type": "prefix"}\n}',
-    3,
+    1,
     "Bad Template.Type",
   ],
   [
@@ -37,7 +37,7 @@ const cases: readonly (readonly [path: string, text: string, line: number, messa
   [
     "config/e.hcl",
     'Kind = "service-router"\nName = "a"\nRoutes = [{ Destination { PrefixRewrite = "/\\n" }, Match { HTTP { PathPrefix = "/" } } }]',
-    3,
+    1,
     "the rewritten path",
   ],
   ["policies/lonely.meta.json", "{}", 1, "a policy is NAME.hcl"],
@@ -50,25 +50,25 @@ const cases: readonly (readonly [path: string, text: string, line: number, messa
   [
     "roles/r.json",
     '{\n"Policies": [\n{"Name": "good"},\n{"Name": "absent"}\n],\n"Description": ""\n}',
-    4,
+    2,
     '"absent" is neither',
   ],
   ["roles/r.json", '{\n"Policies": [{"ID": "1"}],\n"Description": ""\n}', 2, "by its Name"],
   [
     "roles/r.json",
     '{\n"ServiceIdentities": [\n{"ServiceName": "a"},\n{"ServiceName": "a"}\n]\n}',
-    4,
+    1,
     "listed twice",
   ],
-  ["roles/r.json", '{\n"ServiceIdentities": [\n{"ServiceName": "A!"}\n]\n}', 3, "invalid name"],
+  ["roles/r.json", '{\n"ServiceIdentities": [\n{"ServiceName": "A!"}\n]\n}', 1, "invalid name"],
   ["roles/r.json", '{\n"NodeIdentities": [{"NodeName": "a"}]\n}', 2, "needs a Datacenter"],
-  ["roles/r.json", '{\n"TemplatedPolicies": [{"TemplateName": "a"}]\n}', 2, "unknown template"],
+  ["roles/r.json", '{\n"TemplatedPolicies": [{"TemplateName": "a"}]\n}', 1, "unknown template"],
   ["roles/r.json", '{\n"Description": "",\n"Name": "a b"\n}', 3, "Name may have only"],
   ["roles/r.json", '{\n"Name": "r"\n"Description": ""\n}', 3, ""],
   ["roles/r.yaml", "Name: r", 1, "must end with"],
   ["queries/q.json", '{\n"Service": {"Service": "a"},\n"Token": "s3cr3t"\n}', 3, "never synced"],
-  ["queries/q.json", '{\n"Service": {"Service": "a"},\n"Session": "a"\n}', 3, "it has a session"],
-  ["queries/q.json", '{\n"Service": {"Service": "a"},\n"DNS": {"TTL": "soon"}\n}', 3, "Bad DNS TTL"],
+  ["queries/q.json", '{\n"Service": {"Service": "a"},\n"Session": "a"\n}', 1, "it has a session"],
+  ["queries/q.json", '{\n"Service": {"Service": "a"},\n"DNS": {"TTL": "soon"}\n}', 1, "Bad DNS TTL"],
   ["config/e.hcl", "", 1, "the file is empty"],
   ["config/e.hcl", sources('Action = "alow"'), 7, "Sources[1].Action must be"],
   ["config/e.hcl", sources('Action = "alow"', 400), 406, "Sources[400].Action must be"],
@@ -83,11 +83,29 @@ const cases: readonly (readonly [path: string, text: string, line: number, messa
   [
     "config/e.hcl",
     'Kind = "service-defaults"\nName = "a"\nMeta { managed-by = "other" }\n',
-    3,
+    1,
     "managed by other",
   ],
-  ["config/e.hcl", '# a\nKind = "inline-certificate"\nName = "a"\nPrivateKey = "s3cr3t"', 2, "never synced"],
-  ["config/e.hcl", '# a\nName = "a"\nKind = "service-default"\n', 3, "invalid config entry kind"],
+  ["config/e.hcl", '# a\nKind = "inline-certificate"\nName = "a"\nPrivateKey = "s3cr3t"', 1, "never synced"],
+  ["config/e.hcl", '# a\nName = "a"\nKind = "service-default"\n', 1, "invalid config entry kind"],
+  [
+    "config/e.hcl",
+    'kind = "service-intentions"\nname = "db"\nsources {\nname = "a"\naction = "allow"\n}\nsources {\nname = "b"\n}',
+    7,
+    "Sources[1].Action must be",
+  ],
+  [
+    "config/e.json",
+    '{"Kind": "service-router", "Name": "a", "Routes": [\n{"Match": {}, "Destination": {}},\n{"Match": {},\n"Target": {}}]}',
+    4,
+    'invalid config key "Routes[1].Target"',
+  ],
+  [
+    "config/e.hcl",
+    'Kind = "service-resolver"\nName = "a"\nSubsets "v1" {}\nSubsets "v2" {\nFiltre = ""\n}',
+    5,
+    'invalid config key "Subsets[v2].Filtre"',
+  ],
   ["config/z.hcl", 'Kind = "service-defaults"\nName = "GOOD"', 1, "config/good.json defines the same"],
   ["admins.txt", "# people\nstaff\ns3cr3t of Ann\n", 3, "expected one accessor ID"],
 ];

@@ -1,6 +1,5 @@
 /** Differences that look small, and either matter or do not. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { until } from "../../src/runtime/testing/until.ts";
 import { startTestProxy } from "../support/test-proxy.ts";
 import { defaults, intentions, readRule, World, type Files, type Token } from "./world.ts";
 
@@ -71,27 +70,20 @@ test("names that only JavaScript folds stay apart", async () => {
   expect(await world.apply(files, "folded")).toContain("4 to adopt");
 });
 
-test("an entry above the default size passes only at an agent that takes it", async () => {
-  const files = {
-    "config/big.json": { Kind: "proxy-defaults", Name: "global", Config: { a: "x".repeat(600_000) } },
+test("the plan warns of an entry above the default size, and sends nothing to find the limit", async () => {
+  await using proxy = startTestProxy(world.url);
+  const methods = new Set<string>();
+  proxy.answer = (_, { method }) => void methods.add(method);
+  const plan = (length: number): Promise<string> => {
+    const entry = { Kind: "proxy-defaults", Name: "global", Config: { a: "x".repeat(length) } };
+    return world.apply({ "config/big.json": entry }, "big", `-dry-run -http-addr=${proxy.url}`);
   };
-  expect(await world.sync(files, "big", "-dry-run")).toEqual({
-    exit: 1,
-    text: expect.stringMatching(/config\/big.json:1: .* http_config.max_body_bytes/u),
-  });
-  const { url } = world.startAgent(
-    "roomy",
-    3,
-    `-retry-join=${world.cluster.network.address(1)}`,
-    "-hcl=http_config { max_body_bytes = 1000000 }",
-  );
-  await until(
-    "a plan",
-    async () => (await world.sync(files, "big", `-dry-run -http-addr=${url}`)).exit === 0,
-  );
+  expect(await plan(600_000)).toMatch(/may be refused:\n.*config\/big.json.* http_config.max_body_bytes/u);
+  expect(await plan(500_000)).not.toContain("Warning");
+  expect([...methods]).toEqual(["GET"]);
 });
 
-test("an interim write above the agent's limit fails in the plan", async () => {
+test("the plan warns of an interim write above the default size", async () => {
   const padding = (name: string): readonly object[] =>
     Array.from({ length: 600 }, (_, at) => ({
       Name: name + at,
@@ -103,10 +95,9 @@ test("an interim write above the agent's limit fails in the plan", async () => {
     "config/b.json": intentions("*", { Name: everywhere, Action: "deny" }, { Name: "*", Action: "allow" }),
   });
   await world.apply(files("a", "b"), "wide");
-  expect(await world.sync(files("b", "a"), "wide", "-dry-run")).toEqual({
-    exit: 1,
-    text: expect.stringMatching(/config\/a.json:1: the interim write has .* http_config.max_body_bytes/u),
-  });
+  expect(await world.apply(files("b", "a"), "wide", "-dry-run")).toMatch(
+    /config\/a.json\): the interim write has .* http_config.max_body_bytes/u,
+  );
   await world.apply({}, "wide", "-prune -allow-empty");
 });
 
@@ -169,7 +160,7 @@ test.each([
   await world.apply({}, "via", "-prune -allow-empty");
 });
 
-test("only Consul 1.16.4 is known to overlook the protocol of new proxy-defaults", async () => {
+test("the order suits each version of Consul, and the plan leaves a refusal by only some to the write", async () => {
   await using proxy = startTestProxy(world.url);
   const consul = (build?: string): string => {
     const Tags = { role: "consul", dc: "dc1", build };
@@ -195,9 +186,7 @@ test("only Consul 1.16.4 is known to overlook the protocol of new proxy-defaults
   await world.apply(routed(1), "routed", consul());
   await world.apply(routed(2), "routed", consul());
   await world.apply(routed(3), "routed", consul("1.16.3:e0ab4d29"));
-  expect((await world.sync(routed(4), "routed", consul("1.16.4:2f3a1c7b"))).text).toContain(
-    "Servers refuse these in any order",
-  );
+  await world.apply(routed(4), "routed", consul("1.16.4:2f3a1c7b"));
   await world.apply({}, "routed", "-prune -allow-empty");
 });
 
@@ -284,7 +273,49 @@ test("a plan is checked against all kinds and namespaces, or warns that it is no
   const outward = { "config/r.json": { Kind: "service-resolver", Name: "out", Redirect } };
   expect(
     await world.apply(outward, "team", `-dry-run -kind=service-resolver -token=${tenant.SecretID}`),
-  ).toContain("the plan is unchecked");
+  ).toMatch(/may be refused:\n.* out .*"v1".*the token sees no entries of the namespace default/u);
+
+  const Splits = [{ Weight: 100, ServiceSubset: "v2" }];
+  const inward = { "config/s.json": { Kind: "service-splitter", Name: "db", Splits } };
+  expect(
+    await world.sync(inward, "team", `-dry-run -kind=service-splitter -token=${tenant.SecretID}`),
+  ).toEqual({
+    exit: 1,
+    text: expect.stringContaining("Servers refuse these"),
+  });
+});
+
+test("an unknown JWT provider fails the plan only if the token sees one", async () => {
+  const provider = (Issuer: string): Files => ({
+    "config/p.json": {
+      Kind: "jwt-provider",
+      Name: "sso",
+      Issuer,
+      JSONWebKeySet: { Remote: { URI: "https://sso.test/" } },
+    },
+  });
+  const requiring = (Name: string, source = "web"): Files => ({
+    "config/i.json": {
+      ...intentions("signed", { Name: source, Action: "allow" }),
+      JWT: { Providers: [{ Name }] },
+    },
+  });
+  expect(await world.apply(requiring("soo"), "jwt", "-dry-run")).toContain("the token sees no JWT providers");
+  expect((await world.sync({ ...provider("a"), ...requiring("soo") }, "jwt", "-dry-run")).exit).toBe(1);
+  expect(await world.apply({ ...provider("a"), ...requiring("sso") }, "jwt")).not.toContain("Warning");
+  expect((await world.sync(requiring("soo"), "jwt", "-dry-run")).exit).toBe(1);
+
+  // The halves of a commit that changes both apply one after the other.
+  const both = { ...provider("b"), ...requiring("sso", "api") };
+  expect(await world.sync(both, "jwt")).toEqual({
+    exit: 1,
+    text: expect.stringMatching(
+      /Nothing was written:\n.*jwt-provider sso .* signed .*\n.*-kind=jwt-provider/u,
+    ),
+  });
+  for (const flag of ["-kind=intentions", ""])
+    expect(await world.apply(both, "jwt", flag)).toContain("1 to update");
+  await world.apply({}, "jwt", "-prune -allow-empty");
 });
 
 test("roles that each need the other's denial fail in the plan, and apply after the advised commit", async () => {

@@ -147,49 +147,36 @@ const [staff, customers, rotated] = [
 ];
 const other = provider("other", "staff");
 
+const marked = (object: SyncObject): SyncObject => entryOfFile({ ...object.body, Meta: { team: "a" } }, "");
+const [db, api, all] = [requiring("db", "sso"), requiring("api", "sso"), requiring("*", "sso")];
+
 test.each([
-  [
-    "follows the intentions that drop it",
-    [staff, requiring("db", "sso")],
-    [customers, other, requiring("db", "other")],
-    "other db sso",
-  ],
-  [
-    "of its keys does so too",
-    [staff, requiring("db", "sso")],
-    [rotated, other, requiring("db", "other")],
-    "other db sso",
-  ],
-  [
-    "follows their deletion, and precedes new ones",
-    [staff, requiring("db", "sso")],
-    [customers, requiring("api", "sso")],
-    "db sso api",
-  ],
-  [
-    "follows a new denial in front of the wildcard",
-    [staff, requiring("*", "sso")],
-    [customers, requiring("*", "sso"), denying],
-    "db sso",
-  ],
-  [
-    "of its keys goes with any change of its users",
-    [staff, requiring("db", "sso")],
-    [rotated, requiring("db", "sso", "api")],
-    "sso db",
-  ],
-  [
-    "of its issuer does not go with a swap of sources",
-    [staff, requiring("db", "sso")],
-    [customers, requiring("db", "sso", "api")],
-    "",
-  ],
-])("the update of a JWT provider %s", (_, ...[before, after, expected]) => {
+  { change: "intentions that drop it", before: [db], after: [customers, other, requiring("db", "other")] },
+  { change: "their deletion", before: [db], after: [customers] },
+  { change: "new ones", before: [], after: [customers, api] },
+  {
+    change: "other sources, even for new keys",
+    before: [db],
+    after: [rotated, requiring("db", "sso", "api")],
+  },
+  { change: "a denial in front of its wildcard", before: [all], after: [customers, all, denying] },
+])("the update of a JWT provider is refused together with $change", ({ before, after }) => {
+  const state = stateOf([staff, ...before]);
+  const { blocked } = rehearse(stepsOf(state, after).filter(isChange), [], factsOf(state, [], "deny"));
+  expect(Array.from(blocked, ([{ name }, { type }]) => `${type} ${name}`)).toEqual(["provider sso"]);
+});
+
+test.each([
+  { change: "with unchanged users", before: [staff, db, all], after: [customers, db, all] },
+  { change: "with other intentions", before: [staff, api], after: [customers, api, denying] },
+  { change: "with the Meta of its users", before: [staff, db], after: [customers, marked(db)] },
+  { change: "in its Meta with new users", before: [staff], after: [marked(staff), db] },
+  { change: "by its creation with its users", before: [], after: [staff, db] },
+  { change: "by its deletion with its users", before: [staff, db], after: [] },
+])("a JWT provider changes $change", ({ before, after }) => {
   const state = stateOf(before);
   const changes = stepsOf(state, after).filter(isChange);
-  const { order, blocked } = rehearse(changes, [], factsOf(state, [], "deny"));
-  expect(order.map(({ name }) => name).join(" ")).toBe(expected);
-  expect(blocked.size).toBe(changes.length - order.length);
+  expect(rehearse(changes, [], factsOf(state, [], "deny")).order).toHaveLength(changes.length);
 });
 
 test("a policy that waits for another one is not tried again after each write of the role's other policies", () => {

@@ -77,7 +77,7 @@ export function factsOf(
 ): Facts {
   const common = { state, namespace: "" };
   return {
-    mesh: { ...common, entries: [], hiddenKinds: [] },
+    mesh: { ...common, entries: [], hiddenKinds: [], servers: "proconsul" },
     acl: {
       ...common,
       topology: { hasAcls: true, isSecondary: false, datacenter: "dc1", datacenters: ["dc1"] },

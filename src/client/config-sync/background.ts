@@ -1,15 +1,13 @@
 /** Reads what the verdicts of servers depend on, beyond the objects of a run. */
 import * as codes from "../../domain/errors/codes.ts";
 import { hasCode } from "../../domain/errors/match.ts";
-import { anyNamespace, foldNamespace, namespaceOf } from "../../domain/namespaces.ts";
+import { anyNamespace } from "../../domain/namespaces.ts";
 import type { JsonObject } from "../../wire/schema/codec.ts";
-import { isRoutingKind, nameOfEntry, type ConfigEntry } from "../../wire/structs/config/entry.ts";
+import type { ConfigEntry } from "../../wire/structs/config/entry.ts";
 import { entryFromJson } from "../../wire/structs/config/from-json.ts";
 import { normalizeEntry } from "../../wire/structs/config/rules/entry-rules.ts";
-import { isNamespacedKind, referencesOf } from "../../wire/structs/config/references.ts";
-import { providersOf } from "../../wire/structs/config/rules/intention-graph-rules.ts";
 import { agentMembers } from "../agent/members.ts";
-import { StatusError } from "../http/errors.ts";
+import { StatusError, unlessStatusError } from "../http/errors.ts";
 import { readText, type HttpClient } from "../http/http-client.ts";
 import { readExact } from "../http/indexed-read.ts";
 import { apiRoute } from "../http/route.ts";
@@ -35,48 +33,8 @@ const relatedKinds = [
 export interface RelatedEntries {
   /** Normalized. */
   readonly entries: readonly ConfigEntry[];
-  /** The kinds of which ACLs hide some entries. */
+  /** The kinds of which ACLs hide some entries. A namespace without any access is left out unreported. */
   readonly hiddenKinds: readonly string[];
-}
-
-/**
- * Servers do not report the entries of a namespace to which the token has no access as filtered. So this reads one
- * referenced entry from each namespace that showed none.
- */
-async function findUnlistedKinds(
-  client: HttpClient,
-  listed: readonly ConfigEntry[],
-  written: readonly ConfigEntry[],
-): Promise<readonly string[]> {
-  const visible = new Set(
-    [...listed, ...written].filter(({ Kind }) => isNamespacedKind(Kind)).map(namespaceOf),
-  );
-  const probes = new Map<string, { readonly kind: string; readonly name: string }>();
-  for (const entry of [...listed, ...written]) {
-    const references =
-      isRoutingKind(entry.Kind) || entry.Kind === "ingress-gateway" ? referencesOf(entry) : [];
-    for (const { Namespace, Name, Peer = "" } of references) {
-      if (Namespace === "" || Peer !== "" || visible.has(foldNamespace(Namespace))) continue;
-      probes.set(Namespace, { kind: "service-defaults", name: Name || nameOfEntry(entry) });
-    }
-  }
-  const [provider] = listed.some(({ Kind }) => Kind === "jwt-provider") ? [] : written.flatMap(providersOf);
-  if (provider !== undefined) probes.set("", { kind: "jwt-provider", name: provider });
-
-  const kinds: string[] = [];
-  for (const [ns, key] of probes) {
-    const route = { ...apiRoute("GET /v1/config/{kind}/{name}", key), query: ns === "" ? {} : { ns } };
-    // Any other refusal is one that the write would get too.
-    const isDenied = await client.json(route).then(
-      () => false,
-      (error: unknown) => {
-        if (error instanceof StatusError) return error.status === 403;
-        throw error;
-      },
-    );
-    if (isDenied) kinds.push(key.kind);
-  }
-  return kinds;
 }
 
 /** Consul's community edition responds with 404, and its servers cause 501. Asking needs no permission. */
@@ -86,11 +44,8 @@ async function lacksNamespaces(client: HttpClient): Promise<boolean> {
   return probe.status === 404 || probe.status === 501;
 }
 
-/** Reads the entries of all namespaces. `written` are those that a plan writes. */
-export async function readRelatedEntries(
-  client: HttpClient,
-  written: readonly ConfigEntry[],
-): Promise<RelatedEntries> {
+/** Reads the entries of all namespaces. */
+export async function readRelatedEntries(client: HttpClient): Promise<RelatedEntries> {
   // Consul's community edition refuses the parameter `ns`.
   const query = (await lacksNamespaces(client)) ? {} : { ns: anyNamespace };
 
@@ -115,32 +70,19 @@ export async function readRelatedEntries(
       else if (!hasCode(error.body, codes.unknownEntryKind)) throw error;
     }
   }
-  const entries = lists.flat();
-  return {
-    entries,
-    hiddenKinds: [...new Set([...hiddenKinds, ...(await findUnlistedKinds(client, entries, written))])],
-  };
+  return { entries: lists.flat(), hiddenKinds };
 }
 
-export interface ServerPrograms {
-  /** Absent unless all servers run Consul. Empty if they are hidden. */
-  readonly consulVersions?: readonly string[];
-  /** Set if only some run Consul, so that either program may validate a write. */
-  readonly isMixed?: boolean;
-}
+/** The program that the servers run. With `mixed`, either may validate a write. */
+export type ServerProgram = "proconsul" | "consul" | "mixed";
 
-export async function readServerPrograms(client: HttpClient, datacenter: string): Promise<ServerPrograms> {
-  const members = await agentMembers(client).catch((error: unknown) => {
-    // An agent or a proxy may block the route.
-    if (error instanceof StatusError) return [];
-    throw error;
-  });
+export async function readServerProgram(client: HttpClient, datacenter: string): Promise<ServerProgram> {
+  // An agent or a proxy may block the route.
+  const members = (await unlessStatusError(agentMembers(client))) ?? [];
   const servers = memberFactsOf(members).filter((one) => one.isServer && one.datacenter === datacenter);
-  const isConsul =
-    servers.length > 0 ? !servers.some(({ isProconsul }) => isProconsul) : await lacksNamespaces(client);
-  return isConsul
-    ? { consulVersions: servers.map(({ version }) => version) }
-    : { isMixed: servers.some(({ isProconsul }) => !isProconsul) };
+  if (servers.length === 0) return (await lacksNamespaces(client)) ? "consul" : "proconsul";
+  if (servers.every(({ isProconsul }) => isProconsul)) return "proconsul";
+  return servers.some(({ isProconsul }) => isProconsul) ? "mixed" : "consul";
 }
 
 /** Returns the agent's default ACL policy, or both if a proxy hides it. */
@@ -149,19 +91,4 @@ export async function readDefaultPolicies(client: HttpClient): Promise<readonly 
   await readText(reply.body);
   const named = reply.header("x-consul-default-acl-policy");
   return named === "allow" || named === "deny" ? [named] : ["deny", "allow"];
-}
-
-/** Default of `http_config.max_body_bytes`, which agents do not report. */
-const defaultBodyBytesMax = 512 * 1024;
-
-/** Reports whether the agent takes a body of this size. Above the default limit it sends one that is no entry. */
-export async function acceptsBody(client: HttpClient, bytes: number): Promise<boolean> {
-  if (bytes <= defaultBodyBytesMax) return true;
-  try {
-    await client.send({ ...apiRoute("PUT /v1/config"), json: " ".repeat(bytes - '""'.length) });
-  } catch (error) {
-    if (!(error instanceof StatusError)) throw error;
-    return error.status !== 413;
-  }
-  return true;
 }

@@ -5,7 +5,7 @@
  * validation sees only the entries that the write can affect, and the intentions that are invalid already.
  */
 import { lowerName } from "../../domain/lower-name.ts";
-import { isWildcardName, localName } from "../../domain/qualified-name.ts";
+import { isWildcardName, localName, spelledNamespace } from "../../domain/qualified-name.ts";
 import { sizeOf } from "../../wire/namespaces/row-size.ts";
 import {
   isRoutingKind,
@@ -20,7 +20,7 @@ import {
   ingressServices,
   peeredTargets,
 } from "../../wire/structs/config/named-services.ts";
-import { qualifiedEntry } from "../../wire/structs/config/references.ts";
+import { isNamespacedKind, qualifiedEntry } from "../../wire/structs/config/references.ts";
 import { routingTargets } from "../../wire/structs/config/routing-targets.ts";
 import { providersOf } from "../../wire/structs/config/rules/intention-graph-rules.ts";
 import type { ListEntries } from "../chain/entries.ts";
@@ -37,10 +37,21 @@ export interface PredictedRefusal {
   readonly problem: string;
   /** Keys of the entries that the verdict depends on, as `apply` returns them. */
   readonly dependencies: ReadonlySet<string>;
+  /** Describes entries that the verdict depends on, and of which none is known, such as "JWT providers". */
+  readonly unlisted: string | undefined;
 }
 
 const keyOf = (kind: string, name: string): string => `${kind}/${lowerName(name)}`;
 const keyOfEntry = (entry: ConfigEntry): string => keyOf(entry.Kind, nameOfEntry(entry));
+
+const namespaceGroup = (name: string): string => `entries of the namespace ${spelledNamespace(name)}`;
+
+/** Describes the group of an entry's key that ACLs can hide as a whole, without marking a list as filtered. */
+function groupOf(key: string): string | undefined {
+  const kind = key.slice(0, key.indexOf("/"));
+  if (kind === "jwt-provider") return "JWT providers";
+  return isNamespacedKind(kind) ? namespaceGroup(key.slice(kind.length + 1)) : undefined;
+}
 
 /** Returns the keys under which an entry is found by what it refers to. */
 function mentionsOf(entry: ConfigEntry): readonly string[] {
@@ -71,6 +82,8 @@ export class EntryRehearsal {
   readonly #entries = new Map<string, ConfigEntry>();
   readonly #mentioning = new Map<string, Set<ConfigEntry>>();
   readonly #outlines = new Map<ChainEntry, Outline | undefined>();
+  /** The groups that have had an entry, as `groupOf` describes them. */
+  readonly #listed = new Set<string | undefined>();
   /** Items of `exported-services` by their folded name, and the wildcards under "*". */
   #exports: ReadonlyMap<string, readonly Export[]> = new Map();
   /** Intentions that servers would refuse as they stand. They block other writes. Computed on demand. */
@@ -88,13 +101,23 @@ export class EntryRehearsal {
     const dependencies = new Set<string>();
     const growth = isGone || this.#isConsul ? undefined : this.#growthProblem(entry, dependencies);
     const problem = growth ?? this.#graphProblem({ entry, isGone }, dependencies);
-    return problem === undefined ? undefined : { problem, dependencies };
+    if (problem === undefined) return undefined;
+
+    // A token that may write the entry sees its namespace.
+    const own = namespaceGroup(nameOfEntry(entry));
+    const groups = Array.from(dependencies, groupOf).filter((group) => group !== undefined);
+    return {
+      problem,
+      dependencies,
+      unlisted: groups.find((group) => group !== own && !this.#listed.has(group)),
+    };
   }
 
   /** Returns the key of the changed entry. */
   apply({ entry: written, isGone }: EntryChange): string {
     const entry = qualifiedEntry(written);
     const key = keyOfEntry(entry);
+    this.#listed.add(groupOf(key));
     const before = this.#entries.get(key);
     if (before !== undefined) {
       for (const mention of mentionsOf(before)) this.#mentioning.get(mention)?.delete(before);

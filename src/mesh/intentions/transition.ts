@@ -38,7 +38,7 @@ export interface Opening {
 
 const sourceKey = ({ name, peer = "" }: Party): string => `${peer}\0${name}`;
 
-export function verdictOf({ JWT }: ServiceIntentions, { Action, Permissions }: SourceIntention): Verdict {
+function verdictOf({ JWT }: ServiceIntentions, { Action, Permissions }: SourceIntention): Verdict {
   const needsJwt = (JWT?.Providers ?? []).length > 0;
   if (Action === "deny" || (Action === "allow" && !needsJwt)) return Action;
   const Sources = [SourceIntention.make({ Action, Permissions })];

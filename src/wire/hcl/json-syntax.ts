@@ -34,6 +34,11 @@ export function parseJsonTree(text: string): JsonTree {
   };
 }
 
+/** Parses any value, and keeps its nesting. Throws `DecodeError`. */
+export function parseJsonNode(text: string): HclNode {
+  return new JsonParser(text).node();
+}
+
 /** Replaces an object of objects with its children, adding one label to each. Expands lists of objects likewise. */
 function flattened(items: readonly HclItem[]): readonly HclItem[] {
   return items.flatMap((item): readonly HclItem[] => {
@@ -107,6 +112,10 @@ class JsonParser {
   file(): readonly HclItem[] {
     this.#next();
     return this.#object();
+  }
+
+  node(): HclNode {
+    return this.#value(this.#next());
   }
 
   get problem(): string | undefined {

@@ -8,6 +8,7 @@ import {
 import { parseRules } from "../../../acl/rules/parse.ts";
 import { templateUseProblem } from "../../../acl/rules/templates.ts";
 import type { AclRole } from "../../../client/config-sync/cluster.ts";
+import { lineOfProblem } from "../../../client/config-sync/error-line.ts";
 import {
   entryOfFile,
   noPolicyMeta,
@@ -28,7 +29,6 @@ import { parseEntry } from "../../../client/mesh/entry-parser.ts";
 import { DecodeError, ProconsulError, unlessThrown } from "../../../lib/errors.ts";
 import { decodeTextFile } from "../../../lib/text/text-file.ts";
 import { memberText } from "../../file-flags.ts";
-import { lineOfProblem, type TextCheck } from "./error-line.ts";
 import { metaSuffix, nameInPath, noRulesText } from "./layout.ts";
 
 export class BadFileError extends ProconsulError {
@@ -52,33 +52,22 @@ export interface FileContext {
   readonly warn: (message: string) => void;
 }
 
-/** Returns the message that `check` returns or throws. Of Go's list of errors, returns the first. */
-function problemOf(check: () => string | undefined): string | undefined {
-  let message: string | undefined;
+/** The text of one object. */
+interface Origin {
+  readonly path: string;
+  readonly text: string;
+  /** Its index, in a file that is a list. */
+  readonly item?: number;
+}
+
+/** Turns a `ProconsulError` of `work` into a `BadFileError`. Of Go's list of errors, keeps the first. */
+function inFile<T>({ path, text, item }: Origin, work: () => T): T {
   try {
-    message = check();
+    return work();
   } catch (error) {
     if (!(error instanceof ProconsulError)) throw error;
-    message = error.message;
-  }
-  return message?.replace(/\d+ errors? occurred:\n\t\* (.*)[^]*/u, "$1");
-}
-
-/** Converts the text of a file, or a beginning of it. Throws a `ProconsulError`. */
-type Convert<T> = (text: string, isPartial: boolean) => T;
-
-function verifyText(path: string, text: string, check: TextCheck): void {
-  const safely: TextCheck = (part, isPartial) => problemOf(() => check(part, isPartial));
-  const problem = safely(text, false);
-  if (problem !== undefined) throw new BadFileError(path, lineOfProblem(text, problem, safely), problem);
-}
-
-function convertText<T>(path: string, text: string, convert: Convert<T>): T {
-  try {
-    return convert(text, false);
-  } catch (error) {
-    verifyText(path, text, (part, isPartial) => void convert(part, isPartial));
-    throw error;
+    const problem = error.message.replace(/\d+ errors? occurred:\n\t\* (.*)[^]*/u, "$1");
+    throw new BadFileError(path, lineOfProblem(text, problem, item), problem);
   }
 }
 
@@ -91,16 +80,19 @@ function textOf(path: string, { files }: FileContext): string {
   if (bytes.length > fileBytesMax) {
     throw new BadFileError(path, 1, `the file exceeds ${fileBytesMax / 2 ** 20} MiB`);
   }
-  return convertText(path, "", () => decodeTextFile(bytes)).replaceAll("\r\n", "\n");
+  return inFile({ path, text: "" }, () => decodeTextFile(bytes)).replaceAll("\r\n", "\n");
 }
 
-function objectFile(path: string, text: string, convert: Convert<SyncObject>): ObjectFile {
-  const object = convertText(path, text, convert);
+function objectFile(origin: Origin, convert: () => SyncObject): ObjectFile {
+  const object = inFile(origin, convert);
   return {
-    path,
+    path: origin.path,
     object,
     verify: (check) =>
-      verifyText(path, text, (part, isPartial) => check(isPartial ? convert(part, true) : object)),
+      inFile(origin, () => {
+        const problem = check(object);
+        if (problem !== undefined) throw new DecodeError(problem);
+      }),
   };
 }
 
@@ -110,16 +102,10 @@ function recordFile(
   convert: (given: JsonRecord) => SyncObject,
 ): ObjectFile {
   const text = textOf(path, context);
-  const whole = convertText(path, text, (part, isPartial) =>
-    parseEntry(part, (message) => void (isPartial || context.warn(`${path}: ${message}`))),
-  );
-  if (Object.keys(whole).length === 0) throw new BadFileError(path, 1, "the file is empty");
-
-  return objectFile(path, text, (part, isPartial) => {
-    if (!isPartial) return convert(whole);
-    // The kind and the name may come last.
-    const identity = Object.entries(whole).filter(([name]) => /^(?:kind|name)$/iu.test(name));
-    return convert({ ...Object.fromEntries(identity), ...parseEntry(part, () => undefined) });
+  return objectFile({ path, text }, () => {
+    const given = parseEntry(text, (message) => context.warn(`${path}: ${message}`));
+    if (Object.keys(given).length === 0) throw new DecodeError("the file is empty");
+    return convert(given);
   });
 }
 
@@ -147,7 +133,7 @@ export function loadQuery(path: string, context: FileContext): ObjectFile {
 function roleProblem(role: AclRole): string | undefined {
   if (!isRoleName(role.Name)) return "Name may have only letters, digits, '-' and '_'";
   if (role.Policies?.some(({ ID, Name }) => ID !== "" && Name === "") === true) {
-    return "link a policy by its Name: IDs differ between clusters";
+    return "Policies: link a policy by its Name: IDs differ between clusters";
   }
 
   const nodes = role.NodeIdentities ?? [];
@@ -159,7 +145,7 @@ function roleProblem(role: AclRole): string | undefined {
   if (invalid !== undefined) {
     return `the identity "${invalid}" has an invalid name. ${identityNameCharacters}`;
   }
-  if (nodes.some((one) => one?.Datacenter === "")) return "a node identity needs a Datacenter";
+  if (nodes.some((one) => one?.Datacenter === "")) return "NodeIdentities: each needs a Datacenter";
   return role.TemplatedPolicies?.map((one) => (one ? templateUseProblem(one) : undefined)).find(Boolean);
 }
 
@@ -174,13 +160,14 @@ function loadPolicyMeta(path: string, context: FileContext): PolicyMeta {
   if (!context.files.has(path)) return noPolicyMeta;
   const text = textOf(path, context);
   if (text.trim() === "") throw new BadFileError(path, 1, "the file is empty");
-  return convertText(path, text, (part) => parsePolicyMeta(parseEntry(part, () => undefined)));
+  return inFile({ path, text }, () => parsePolicyMeta(parseEntry(text, () => undefined)));
 }
 
 export function loadPolicy(path: string, context: FileContext): ObjectFile {
   const meta = loadPolicyMeta(path.replace(/\.hcl$/u, metaSuffix), context);
   const Name = nameInPath(path);
-  return objectFile(path, textOf(path, context), (text) => ({
+  const text = textOf(path, context);
+  return objectFile({ path, text }, () => ({
     ...policyObject({ ...meta, Name, Rules: text.trim() === noRulesText.trim() ? "" : text }),
     // Earlier exports have an empty file for a policy without rules, so one may create a policy.
     problem: (stored) =>
@@ -191,16 +178,18 @@ export function loadPolicy(path: string, context: FileContext): ObjectFile {
   }));
 }
 
-function parseRuleList(text: string, AuthMethod: string, namespace: string): readonly SyncObject[] {
+function parseRuleList(text: string): readonly unknown[] {
   const list = parseUserJson(text);
   if (!Array.isArray(list)) throw new DecodeError("expected a list of binding rules");
-  return list.map((item) => {
-    const rule = parseRule(toUserObject(item), namespace);
-    if (![AuthMethod.toLowerCase(), ""].includes(rule.AuthMethod.toLowerCase())) {
-      throw new DecodeError(`AuthMethod is "${rule.AuthMethod}", but the file is that of "${AuthMethod}"`);
-    }
-    return ruleObject({ ...rule, AuthMethod });
-  });
+  return list;
+}
+
+function ruleOfItem(item: unknown, AuthMethod: string, namespace: string): SyncObject {
+  const rule = parseRule(toUserObject(item), namespace);
+  if (![AuthMethod.toLowerCase(), ""].includes(rule.AuthMethod.toLowerCase())) {
+    throw new DecodeError(`AuthMethod is "${rule.AuthMethod}", but the file is that of "${AuthMethod}"`);
+  }
+  return ruleObject({ ...rule, AuthMethod });
 }
 
 export function loadRules(path: string, context: FileContext): readonly ObjectFile[] {
@@ -210,16 +199,9 @@ export function loadRules(path: string, context: FileContext): readonly ObjectFi
   }
 
   const text = textOf(path, context);
-  const convert = (part: string): readonly SyncObject[] => parseRuleList(part, method, context.namespace);
-  return convertText(path, text, convert).map((object, place) => ({
-    path,
-    object,
-    verify: (check) =>
-      verifyText(path, text, (part, isPartial) => {
-        const rule = isPartial ? convert(part)[place] : object;
-        return rule && check(rule);
-      }),
-  }));
+  return inFile({ path, text }, () => parseRuleList(text)).map((given, item) =>
+    objectFile({ path, text, item }, () => ruleOfItem(given, method, context.namespace)),
+  );
 }
 
 /** Files of Vault and Nomad parse too, but give no rule. Throws `RulesError`. */
@@ -241,7 +223,7 @@ export function objectsInStray(path: string, bytes: Uint8Array, namespace: strin
     () => entryOfFile(record(), namespace),
     ...[...names].flatMap((Name) => [
       () => roleObject(parseRole({ Name, ...record() }, namespace)),
-      () => parseRuleList(text, Name, namespace),
+      () => parseRuleList(text).map((item) => ruleOfItem(item, Name, namespace)),
       () =>
         path.endsWith(".hcl") && isPolicyText(text, namespace)
           ? policyObject({ ...noPolicyMeta, Name, Rules: text })

@@ -5,7 +5,7 @@ import { compare, type PlanStep } from "../../../client/config-sync/plan.ts";
 export interface Obstacle {
   /**
    * `refusal`: servers would refuse it. `access`: it grants too much. `lockout`: the caller loses `acl:write`.
-   * `provider`: it pairs intentions with the wrong version of a JWT provider.
+   * `provider`: it updates a JWT provider whose intentions change too.
    */
   readonly type: "refusal" | "access" | "lockout" | "provider";
   readonly cause: string;
@@ -44,9 +44,9 @@ export class Schedule {
     this.#settle(deletions.filter(isLateDeletion));
   }
 
-  /** Tries the blocked steps again, after a rehearsal has become less strict. */
-  retry(): void {
-    this.#settle([...this.blocked.keys()]);
+  /** Tries the refused steps again, after a rehearsal has become less strict. */
+  retryRefused(): void {
+    this.#settle([...this.blocked].flatMap(([step, { type }]) => (type === "refusal" ? step : [])));
   }
 
   /** Resolves steps that wait for each other, by first writing what is granted both before and after them. */

@@ -5,7 +5,7 @@ import { bindingSchemaOf } from "../../../acl/login/binding-schema.ts";
 import type { BindingSchema } from "../../../acl/login/identity.ts";
 import { checkSelectorSize } from "../../../acl/login/selector-size.ts";
 import { checkGrantsFit } from "../../../acl/rules-limit.ts";
-import { readServerPrograms, type ServerPrograms } from "../../../client/config-sync/background.ts";
+import { readServerProgram, type ServerProgram } from "../../../client/config-sync/background.ts";
 import {
   emptyPolicy,
   readAuthMethod,
@@ -55,8 +55,8 @@ export interface SyncRun {
 export interface Plan {
   readonly state: ClusterState;
   readonly steps: readonly PlanStep[];
-  /** Empty unless the plan changes an entry or a query. */
-  readonly servers: ServerPrograms;
+  /** Read only if the plan changes an entry or a query, and otherwise "proconsul". */
+  readonly servers: ServerProgram;
 }
 
 /** Rejects with a `ProconsulError`. */
@@ -89,9 +89,8 @@ export async function readPlan(run: SyncRun, progress: Progress): Promise<Plan> 
   );
   const safe = await protectReferenced(steps, { ...run, state, unselected: source.unselected });
   const mayDiffer = safe.some((step) => isChange(step) && !isAclKind(step.kind));
-  const servers = mayDiffer ? await readServerPrograms(run.client, run.topology.datacenter) : {};
-  const isConsul = servers.consulVersions !== undefined;
-  return { state, servers, steps: safe.map((step) => withoutRefusedAdoption(step, isConsul)) };
+  const servers = mayDiffer ? await readServerProgram(run.client, run.topology.datacenter) : "proconsul";
+  return { state, servers, steps: safe.map((step) => withoutRefusedAdoption(step, servers === "consul")) };
 }
 
 /** Leaves an entry unmarked if it equals its file, and servers would refuse to write it again. */
@@ -178,7 +177,7 @@ function grantsProblem(
   };
   const names = policyNamesOf(role);
   const missing = names.find((name) => find(name) === undefined);
-  if (missing !== undefined) return `the policy "${missing}" is neither in the cluster nor in a synced file`;
+  if (missing !== undefined) return `Policies: "${missing}" is neither in the cluster nor in a synced file`;
 
   const holder = { ...parseRole(role.body, namespace), Policies: names.map((Name) => ({ ID: Name, Name })) };
   const policy = (name: string): AclPolicy => {
@@ -196,7 +195,7 @@ export async function validatePlan(
   warn: (line: string) => void,
 ): Promise<void> {
   const { source, namespace } = run;
-  const isConsul = servers.consulVersions !== undefined;
+  const isConsul = servers === "consul";
   const schemas = await readSchemas(steps, run.client);
   checkEach(steps, (step) => {
     const file = step.wanted && source.files.get(keyOf(step));

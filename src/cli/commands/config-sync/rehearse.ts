@@ -1,9 +1,5 @@
 /** Orders a plan so that the servers accept each step, and none grants what neither the cluster nor the files grant. */
-import {
-  acceptsBody,
-  readDefaultPolicies,
-  readRelatedEntries,
-} from "../../../client/config-sync/background.ts";
+import { readDefaultPolicies, readRelatedEntries } from "../../../client/config-sync/background.ts";
 import { readCaller, readNamespaceRows, readTokens } from "../../../client/config-sync/cluster.ts";
 import { isLocalKind, keyOf } from "../../../client/config-sync/objects.ts";
 import { isChange, writeOf, type PlanStep } from "../../../client/config-sync/plan.ts";
@@ -13,17 +9,18 @@ import { stringifyExact } from "../../../lib/text/stringify-exact.ts";
 import { CommandFailure } from "../../command.ts";
 import { readInherited } from "./access.ts";
 import { AclRehearsal, changesGrants, type AclFacts } from "./acl-rehearsal.ts";
-import { BadFileError } from "./files.ts";
 import { MeshRehearsal, type MeshFacts } from "./mesh-rehearsal.ts";
 import { Schedule, type Obstacle } from "./order.ts";
 import { stepName, type Plan, type SyncRun } from "./plan.ts";
-import { checkEach, limitLines } from "./source.ts";
+import { limitLines } from "./source.ts";
 
 export interface Rehearsed {
   /** The writes, with the interim ones. */
   readonly order: readonly PlanStep[];
   /** The steps for which no order was found. */
   readonly blocked: ReadonlyMap<PlanStep, Obstacle>;
+  /** The predicted refusals of steps in `order`. Entries that the token cannot see may disprove them. */
+  readonly uncertain: ReadonlyMap<PlanStep, string>;
 }
 
 /** Each part is absent if the plan does not change its kinds. */
@@ -35,38 +32,31 @@ export interface Facts {
 /** `held` are the policies and roles that the files drop, but tokens keep. */
 export function rehearse(changes: readonly PlanStep[], held: readonly PlanStep[], facts: Facts): Rehearsed {
   const target = [...changes, ...held.map((step) => ({ ...step, action: "delete" as const }))];
-  const schedule = (): Schedule => {
+  const schedule = (addsInterims: boolean): Rehearsed => {
     const mesh = facts.mesh && new MeshRehearsal(changes, facts.mesh);
     const acl = facts.acl && new AclRehearsal(target, facts.acl);
     const found = new Schedule(
       changes,
       [mesh, acl].filter((one) => one !== undefined),
     );
-    if (mesh?.suitsAllVersions === true) {
-      mesh.suitsAllVersions = false;
-      found.retry();
+    if (mesh !== undefined) {
+      mesh.suitsAllPrograms = false;
+      found.retryRefused();
+      mesh.toleratesUncertain = true;
+      found.retryRefused();
     }
-    if (mesh !== undefined && facts.mesh?.hiddenKinds.length !== 0) {
-      mesh.predictsRefusals = false;
-      found.retry();
-    }
-    return found;
+    if (addsInterims) found.addInterims();
+    return { order: found.order, blocked: found.blocked, uncertain: mesh?.uncertain ?? new Map() };
   };
 
-  const found = schedule();
-  if (found.blocked.size > 0) found.addInterims();
+  const found = schedule(true);
   // An interim version must not be the last one.
   const isStranded = found.blocked.size > 0 && found.order.some(({ isInterim }) => isInterim === true);
-  return isStranded && held.length > 0 ? schedule() : found;
+  return isStranded && held.length > 0 ? schedule(false) : found;
 }
 
-async function readMeshFacts(
-  changes: readonly PlanStep[],
-  { state, servers }: Plan,
-  { client, namespace }: SyncRun,
-): Promise<MeshFacts> {
-  const written = changes.flatMap(({ wanted }) => wanted?.entry ?? []);
-  return { ...(await readRelatedEntries(client, written)), ...servers, state, namespace };
+async function readMeshFacts({ state, servers }: Plan, { client, namespace }: SyncRun): Promise<MeshFacts> {
+  return { ...(await readRelatedEntries(client)), servers, state, namespace };
 }
 
 async function readAclFacts({ state }: Plan, { client, namespace, topology }: SyncRun): Promise<AclFacts> {
@@ -92,22 +82,20 @@ async function readAclFacts({ state }: Plan, { client, namespace, topology }: Sy
   };
 }
 
-/** Rejects with `CommandFailure` if the agent would refuse a request for its size. */
-async function checkSizes(changes: readonly PlanStep[], { client, owner, source }: SyncRun): Promise<void> {
-  const errors: BadFileError[] = [];
-  for (const step of changes) {
-    const bytes = new TextEncoder().encode(stringifyExact(writeOf(step, owner).body ?? {})).length;
-    if (await acceptsBody(client, bytes)) continue;
-    const excess = `has ${bytes} bytes, which exceeds the agent's http_config.max_body_bytes`;
-    const problem =
-      step.isInterim === true
-        ? `the interim write ${excess}. Split the change into smaller commits`
-        : `the request ${excess}`;
-    errors.push(new BadFileError(source.files.get(keyOf(step))?.path ?? step.name, 1, problem));
-  }
-  checkEach(errors, (error) => {
-    throw error;
-  });
+/** Default of `http_config.max_body_bytes`, which agents do not report. */
+const defaultBodyBytesMax = 512 * 1024;
+
+function sizeWarning(step: PlanStep, run: SyncRun): readonly string[] {
+  const bytes = new TextEncoder().encode(stringifyExact(writeOf(step, run.owner).body ?? {})).length;
+  if (bytes <= defaultBodyBytesMax) return [];
+  const request = step.isInterim === true ? "the interim write" : "the request";
+  return [
+    stepLine(
+      step,
+      `${request} has ${bytes} bytes, which exceeds the default of http_config.max_body_bytes`,
+      run,
+    ),
+  ];
 }
 
 const advice: Readonly<Record<Obstacle["type"], string>> = {
@@ -115,17 +103,20 @@ const advice: Readonly<Record<Obstacle["type"], string>> = {
     "Servers refuse these in any order. Fix the files, or drop the reference between them in an earlier commit",
   access:
     "Neither the cluster nor the files grant that. First merge the files with these permissions taken out of their policies, and then put them back",
-  provider: "Change the JWT provider and these intentions in separate commits",
+  provider:
+    "Apply one half first, with -kind=jwt-provider or -kind=intentions, and then the rest. Choose the order that admits no unwanted tokens in between",
   lockout: "To remove acl:write from this token, use another token",
 };
 
-export function blockedLines({ blocked }: Rehearsed, { source }: SyncRun): readonly string[] {
-  const lines = Array.from(blocked, ([step, { cause }]) => {
-    const path = source.files.get(keyOf(step))?.path;
-    return escapeInline(
-      `${stepName(step)}${path === undefined ? "" : ` (${path})`}: ${cause.replaceAll(/\s+/gu, " ")}`,
-    );
-  });
+function stepLine(step: PlanStep, problem: string, { source }: SyncRun): string {
+  const path = source.files.get(keyOf(step))?.path;
+  return escapeInline(
+    `${stepName(step)}${path === undefined ? "" : ` (${path})`}: ${problem.replaceAll(/\s+/gu, " ")}`,
+  );
+}
+
+export function blockedLines({ blocked }: Rehearsed, run: SyncRun): readonly string[] {
+  const lines = Array.from(blocked, ([step, { cause }]) => stepLine(step, cause, run));
   return limitLines(lines).map((line) => `  ${line}`);
 }
 
@@ -138,10 +129,9 @@ export async function rehearsePlan(
   const { isSecondary } = run.topology;
   const changes = plan.steps.filter((step) => isChange(step) && (!isSecondary || isLocalKind(step.kind)));
   const held = plan.steps.filter(({ holder }) => holder !== undefined);
-  await checkSizes(changes, run);
 
   const changesMesh = changes.some(({ wanted, live }) => (wanted ?? live)?.entry !== undefined);
-  const mesh = changesMesh ? await readMeshFacts(changes, plan, run) : undefined;
+  const mesh = changesMesh ? await readMeshFacts(plan, run) : undefined;
   const acl = changes.some(changesGrants) ? await readAclFacts(plan, run) : undefined;
   if (mesh !== undefined && mesh.hiddenKinds.length > 0) {
     warn(
@@ -150,15 +140,15 @@ export async function rehearsePlan(
   }
 
   const rehearsed = rehearse(changes, held, { mesh, acl });
+  const doubts = [
+    ...Array.from(rehearsed.uncertain, ([step, problem]) => stepLine(step, problem, run)),
+    ...rehearsed.order.flatMap((step) => sizeWarning(step, run)),
+  ];
+  if (doubts.length > 0) warn(["Warning: these writes may be refused:", ...limitLines(doubts)].join("\n  "));
+
   const types = new Set(rehearsed.blocked.values().map(({ type }) => type));
   if (held.length > 0) types.delete("access");
-  if (types.size === 0) {
-    await checkSizes(
-      rehearsed.order.filter(({ isInterim }) => isInterim),
-      run,
-    );
-    return rehearsed;
-  }
+  if (types.size === 0) return rehearsed;
   // Other obstacles often follow from a refusal.
   const shown = types.has("refusal") ? [advice.refusal] : Array.from(types, (type) => advice[type]);
   throw new CommandFailure(
