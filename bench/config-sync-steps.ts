@@ -8,8 +8,8 @@
  */
 import { parseArgs } from "node:util";
 import { loadEntry, loadPolicy, loadRole, type FileContext } from "../src/cli/commands/config-sync/files.ts";
-import { renderPlan } from "../src/cli/commands/config-sync/plan.ts";
 import { rehearse } from "../src/cli/commands/config-sync/rehearse.ts";
+import { renderPlan } from "../src/cli/commands/config-sync/render.ts";
 import { parseRule, type SyncObject } from "../src/client/config-sync/objects.ts";
 import { isChange } from "../src/client/config-sync/plan.ts";
 import { protectGrants } from "../src/client/config-sync/prune.ts";

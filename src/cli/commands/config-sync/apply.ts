@@ -10,7 +10,8 @@ import type { CliHost } from "../../host.ts";
 import { longWork, type LongWork } from "../../output/long-work.ts";
 import { withProgress } from "../../output/progress.ts";
 import { isLateDeletion } from "./order.ts";
-import { readPlan, stepName, type SyncRun } from "./plan.ts";
+import { readPlan, type SyncRun } from "./plan.ts";
+import { stepName } from "./render.ts";
 
 /** The results so far by `keyOf`: `undefined` for an applied step, else why it is not applied. */
 type Outcomes = Map<string, string | undefined>;

@@ -1,6 +1,7 @@
 /** Finds the denials that a step removes, since each can open access without a new grant. */
 import { renderRule } from "../../../acl/rules/render.ts";
 import type { Rule } from "../../../acl/rules/rule-set.ts";
+import { storedRules } from "../../../acl/transition/rows.ts";
 import type { ClusterState } from "../../../client/config-sync/cluster.ts";
 import {
   intentionsKind,
@@ -14,7 +15,6 @@ import {
 import { isChange, type PlanStep } from "../../../client/config-sync/plan.ts";
 import { leavesOf } from "../../../client/snapshot/fields.ts";
 import { at, listAt, textAt } from "../../../lib/text/json-path.ts";
-import { storedRules } from "./access.ts";
 
 function denyingRules(rules: readonly Rule[]): readonly string[] {
   return rules.flatMap(({ intentions, ...rule }) => [

@@ -11,7 +11,8 @@ import { readInherited } from "./access.ts";
 import { AclRehearsal, changesGrants, type AclFacts } from "./acl-rehearsal.ts";
 import { MeshRehearsal, type MeshFacts } from "./mesh-rehearsal.ts";
 import { Schedule, type Obstacle } from "./order.ts";
-import { stepName, type Plan, type SyncRun } from "./plan.ts";
+import type { Plan, SyncRun } from "./plan.ts";
+import { stepName } from "./render.ts";
 import { limitLines } from "./source.ts";
 
 export interface Rehearsed {

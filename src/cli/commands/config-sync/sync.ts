@@ -9,12 +9,14 @@ import { syncFlags } from "../kv/sync-plan.ts";
 import { findUnlistedAdmins } from "./access.ts";
 import { applyPlan, verify } from "./apply.ts";
 import { adminsFile } from "./layout.ts";
-import { readPlan, renderPlan, stepName, validatePlan, type Plan, type SyncRun } from "./plan.ts";
+import { readPlan, type Plan, type SyncRun } from "./plan.ts";
 import { blockedLines, rehearsePlan, type Rehearsed } from "./rehearse.ts";
+import { renderPlan, stepName } from "./render.ts";
 import { ruleWarnings } from "./rule-warnings.ts";
 import { limitLines, loadSource, noFilesFailure } from "./source.ts";
 import { checkDeletions } from "./strays.ts";
 import { availableKinds, openTarget, readFailure, targetFlags } from "./target.ts";
+import { validatePlan } from "./validate.ts";
 
 const flags = {
   ...targetFlags,
