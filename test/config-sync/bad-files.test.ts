@@ -102,7 +102,7 @@ const cases: readonly (readonly [path: string, text: string, line: number, messa
   ],
   [
     "config/e.hcl",
-    'Kind = "service-resolver"\nName = "a"\nSubsets "v1" {}\nSubsets "v2" {\nFiltre = ""\n}',
+    'Kind = "service-resolver"\nName = "a"\n\nSubsets "v2" {\nFiltre = ""\n}',
     5,
     'invalid config key "Subsets[v2].Filtre"',
   ],

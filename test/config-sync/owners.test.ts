@@ -129,7 +129,7 @@ test("an empty mark releases an object, and a file's own mark gives no warning",
 
 test("warns of a rule's unmapped claim and absent role, and names the auth methods that files need", async () => {
   const rules = [
-    rule("nobody", 'value.team == "a" and not (value.taem == "b" or "c" in list.groups)'),
+    rule("nobody", 'value.team == "a" and (value.taem == "b" or "c" in list.groups)'),
     rule("filed", 'value.team != "a"'),
     rule("${value.team}"),
   ];

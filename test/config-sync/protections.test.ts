@@ -117,10 +117,12 @@ test("-prune keeps what a token, role, binding rule, namespace or gateway may us
     "keep    acl-policy free (no file; -prune deletes it)",
   );
   const pruned = await world.sync(files, "prune", "-prune");
-  expect([pruned.exit, ...(pruned.text.match(/\S+ \S+(?=: the token \S+ holds it)/gu) ?? [])]).toEqual([
+  expect([pruned.exit, ...(pruned.text.match(/\S+ \S+(?=: the .* holds it)/gu) ?? [])]).toEqual([
     1,
     "acl-policy of-kept",
+    "acl-policy of-rule",
     "acl-policy of-token",
+    "acl-role bound",
     "acl-role kept",
   ]);
   expect(actions(pruned.text)).toEqual([
@@ -130,13 +132,13 @@ test("-prune keeps what a token, role, binding rule, namespace or gateway may us
     "keep acl-policy of-ns (the namespace team uses it)",
     "delete acl-policy of-pruned",
     "keep acl-policy of-role (the acl-role manual uses it)",
-    "keep acl-policy of-rule (the binding rule ID may name it)",
+    "keep acl-policy of-rule (the binding rule ID names it)",
     "keep acl-policy of-token (the token ID uses it)",
-    "keep acl-role bound (the binding rule ID may name it)",
+    "keep acl-role bound (the binding rule ID names it)",
     "keep acl-role kept (the token ID uses it)",
     "keep acl-role ns-role (the namespace team uses it)",
     "delete acl-role pruned",
-    "keep acl-role t-a-x (the binding rule ID may name it)",
+    "delete acl-role t-a-x",
     "delete acl-role t-a-y",
     "keep file-system-certificate cert (the api-gateway edge uses it)",
   ]);
@@ -146,7 +148,8 @@ test("-prune keeps what a token, role, binding rule, namespace or gateway may us
     2, 1, 0,
   ]);
 
-  for (const way of ["policy delete -name=of-token", "role delete -name=kept"]) await world.run(`acl ${way}`);
+  for (const name of ["of-token", "of-rule"]) await world.run(`acl policy delete -name=${name}`);
+  for (const name of ["kept", "bound"]) await world.run(`acl role delete -name=${name}`);
   expect([await exitOf("-prune"), await exitOf("-check -prune")]).toEqual([0, 0]);
   await world.call("PUT acl/token?ns=team", {});
   expect((await world.sync(files, "prune", "-prune")).text).toMatch(

@@ -14,19 +14,31 @@ function read<const F extends ConfigFields>({ Config }: AclAuthMethod, fields: F
   return readConfig(Object.fromEntries(given), fields);
 }
 
-function claimsIn(expression: Expression): readonly string[] {
-  if ("parts" in expression) return expression.parts.flatMap(claimsIn);
-  if ("part" in expression) return claimsIn(expression.part);
-  return expression.selector.length > 1 ? [expression.selector.slice(0, 2).join(".")] : [];
+export interface ClaimTest {
+  /** A field such as `value.team`, as `mappedClaimsOf` returns it. */
+  readonly claim: string;
+  /** Set below `not`, and for an operator that holds without the claim, such as `!=` and `is empty`. */
+  readonly isNegated: boolean;
 }
 
-/** Returns the fields that a selector names, as `mappedClaimsOf` does. Throws `FilterError`. */
-export function claimsOfSelector(selector: string): ReadonlySet<string> {
-  return new Set(claimsIn(parseFilter(selector)));
+function claimsIn(expression: Expression, isNegated: boolean): readonly ClaimTest[] {
+  if ("parts" in expression) return expression.parts.flatMap((part) => claimsIn(part, isNegated));
+  if ("part" in expression) return claimsIn(expression.part, true);
+  const { selector, operator, negated, value } = expression;
+  // `team in value` tests for the claim itself.
+  const [map = "", name = operator === "in" ? value : undefined] = selector;
+  if (name === undefined || !["value", "list", "entity_tags"].includes(map)) return [];
+  return [{ claim: `${map}.${name}`, isNegated: isNegated || negated || operator === "empty" }];
+}
+
+/** Throws `FilterError`. */
+export function claimsOfSelector(selector: string): readonly ClaimTest[] {
+  return selector === "" ? [] : claimsIn(parseFilter(selector), false);
 }
 
 /** Returns fields such as `value.team`, or `undefined` for a type without claims. Throws like `bindingSchemaOf`. */
 export function mappedClaimsOf(method: AclAuthMethod): ReadonlySet<string> | undefined {
+  if (method.Type === "aws-iam") return new Set(bindingSchemaOf(method)?.variables);
   if (method.Type !== "jwt" && method.Type !== "oidc") return undefined;
   const { ClaimMappings, ListClaimMappings } = read(method, {
     ClaimMappings: "map",

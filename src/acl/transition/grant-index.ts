@@ -37,7 +37,10 @@ export class GrantIndex {
   readonly #grants = new Map<AclToken | AclRole, Grants>();
   readonly #identities = new Map<string, readonly SingleRule[]>();
   /** The results for large policies, which all holders share that get the same query. */
-  readonly #largeResults = new WeakMap<RuleQuery["changed"], Map<AclRow | undefined, readonly SingleRule[]>>();
+  readonly #largeResults = new WeakMap<
+    RuleQuery["changed"],
+    Map<AclRow | undefined, readonly SingleRule[]>
+  >();
 
   /** `isDefault` marks the rules as those of a namespace's defaults, which a token's own rules override. */
   constructor(versionsOf: FindVersions, { isDefault }: { readonly isDefault: boolean }) {
@@ -70,7 +73,10 @@ export class GrantIndex {
     return [token, ...roles].flatMap((holder) => this.#searchGrants(this.#grantsOf(holder), query));
   }
 
-  #searchGrants({ identities, smallPolicies, largePolicyIds }: Grants, { changed, find }: RuleQuery): readonly SingleRule[] {
+  #searchGrants(
+    { identities, smallPolicies, largePolicyIds }: Grants,
+    { changed, find }: RuleQuery,
+  ): readonly SingleRule[] {
     const inSmall = smallPolicies
       .around(changed)
       .flatMap((reference) => this.policyRules(find(reference.policyId))?.at(reference) ?? []);

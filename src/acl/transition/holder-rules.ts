@@ -20,7 +20,11 @@ export class HolderRules {
   }
 
   /** Returns the rules that only one of two versions of a row gives, by family. */
-  difference(stored: AclRow | undefined, written: AclRow | undefined, find: FindRow): ReadonlyMap<string, readonly SingleRule[]> {
+  difference(
+    stored: AclRow | undefined,
+    written: AclRow | undefined,
+    find: FindRow,
+  ): ReadonlyMap<string, readonly SingleRule[]> {
     const shared = new Set(linkedPolicyIds(stored)).intersection(new Set(linkedPolicyIds(written)));
     const byIdentity = (row: AclRow | undefined): ReadonlyMap<string, SingleRule> => {
       const linked = linkedPolicyIds(row).filter((id) => !shared.has(id));
@@ -46,7 +50,13 @@ export class HolderRules {
   /** Returns a text that is equal only for holders with the same rules of the family, in every state. */
   keyOf({ token, defaults }: Holder, family: string): string {
     const identities = this.#own.identityRules(token).filter((rule) => rule.family === family);
-    return JSON.stringify([family, token.Policies, token.Roles, defaults, identities.map(({ identity }) => identity)]);
+    return JSON.stringify([
+      family,
+      token.Policies,
+      token.Roles,
+      defaults,
+      identities.map(({ identity }) => identity),
+    ]);
   }
 
   /** Returns the rules of a policy, or of a role's identities. */

@@ -24,7 +24,14 @@ export interface HolderSources {
   readonly sharing: readonly { readonly name: string; readonly defaults: AuthorizerLinks }[];
 }
 
-export function* listHolders({ namespace, defaults, admin, roles, tokens, sharing }: HolderSources): Iterable<Holder> {
+export function* listHolders({
+  namespace,
+  defaults,
+  admin,
+  roles,
+  tokens,
+  sharing,
+}: HolderSources): Iterable<Holder> {
   if (admin !== undefined) yield { label: "this command's token", token: admin, defaults, staysAdmin: true };
 
   for (const { ID, Name } of roles) {
@@ -38,10 +45,20 @@ export function* listHolders({ namespace, defaults, admin, roles, tokens, sharin
 
   // A token's own rules take precedence, and those of another namespace do not change.
   for (const other of sharing) {
-    yield { label: `the tokens of the namespace ${other.name}`, token: AclToken.zero, defaults: other.defaults };
+    yield {
+      label: `the tokens of the namespace ${other.name}`,
+      token: AclToken.zero,
+      defaults: other.defaults,
+    };
   }
 }
 
-function linksText({ Policies, Roles, ServiceIdentities, NodeIdentities, TemplatedPolicies }: AclToken): string {
+function linksText({
+  Policies,
+  Roles,
+  ServiceIdentities,
+  NodeIdentities,
+  TemplatedPolicies,
+}: AclToken): string {
   return JSON.stringify([Policies, Roles, ServiceIdentities, NodeIdentities, TemplatedPolicies]);
 }

@@ -252,9 +252,13 @@ export async function readBindingRules(
 }
 
 /** Returns `undefined` if the datacenter and namespace have no such method. */
-export async function readAuthMethod(client: HttpClient, name: string): Promise<AclAuthMethod | undefined> {
+export async function readAuthMethod(
+  client: HttpClient,
+  name: string,
+  query: Elsewhere = {},
+): Promise<AclAuthMethod | undefined> {
   try {
-    const route = { ...aclAuthMethods.item("GET", name), method: "GET" } as const;
+    const route = { ...aclAuthMethods.item("GET", name), method: "GET", query } as const;
     return decode(AclAuthMethod, (await read(client, route, { ...consistent, to: anyObject })).value);
   } catch (error) {
     if (!(error instanceof StatusError)) throw error;

@@ -202,6 +202,9 @@ export function ruleObject(rule: AclBindingRule): SyncObject {
 
 /** Decodes an item of a method's file, or a body. Throws `DecodeError`. */
 export function parseRule(given: JsonRecord, namespace: string): AclBindingRule {
+  if (Object.entries(given).some(([name, value]) => plainName(name) === "selector" && value === null)) {
+    throw new DecodeError('Selector is null. To match every login, write ""');
+  }
   const rule = decodeStrictly(AclBindingRule, given);
   requireNamespace(rule.Namespace, namespace);
   return rule;

@@ -26,7 +26,7 @@ export interface PlanStep {
   readonly paths: readonly string[];
   /** The reason for `keep`. */
   readonly reason?: string;
-  /** The token that keeps a policy or role from being pruned. Absent if something only may use it. */
+  /** The token or binding rule that keeps a policy or role from being pruned. Absent if something only may use it. */
   readonly holder?: string | undefined;
   /** Set for a write that precedes the object's own step, and grants only what is granted before and after. */
   readonly isInterim?: boolean;

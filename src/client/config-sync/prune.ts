@@ -6,6 +6,7 @@ import { unlessStatusError } from "../http/errors.ts";
 import type { HttpClient } from "../http/http-client.ts";
 import { HiddenContentError, readEntries } from "../sites/content.ts";
 import {
+  readAuthMethod,
   readBindingRules,
   readNamespaceRows,
   readTokens,
@@ -33,7 +34,7 @@ interface PruneContext {
   readonly unselected: AclUsers["unselected"];
 }
 
-/** The reason to keep an object, and the token that certainly holds it. */
+/** The reason to keep an object, and the token or binding rule through which it still grants access. */
 type Use = Required<Pick<PlanStep, "reason">> & Pick<PlanStep, "holder">;
 type Protection = (step: PlanStep) => Use | undefined;
 
@@ -58,11 +59,14 @@ function protect(steps: readonly PlanStep[], protection: Protection): readonly P
   });
 }
 
+/** `place` names another datacenter in a message. */
+type LocatedRule = AclBindingRule & { readonly place?: string };
+
 export interface AclUsers {
   /** By the folded ID of the policy or role. */
   readonly links: ReadonlyMap<string, Use>;
   /** The binding rules after the plan. */
-  readonly rules: readonly AclBindingRule[];
+  readonly rules: readonly LocatedRule[];
   /** Set if some users cannot be read. */
   readonly doubt: string | undefined;
   /** The objects in the files that `-kind` leaves to another run, by `keyOf`. */
@@ -75,20 +79,24 @@ export function protectGrants(
   state: ClusterState,
   { links, rules, doubt, unselected }: AclUsers,
 ): readonly PlanStep[] {
-  const binding = bindingRuleFinder(rules);
+  const bindings = new Bindings(rules);
   const useOf = (step: PlanStep, indirect?: Use): Use | undefined => {
-    const uses = [links.get(step.live?.id.toLowerCase() ?? ""), indirect].filter((use) => use !== undefined);
-    const reason = doubt ?? binding(step);
+    // A rule with a variable binds whatever exists, so only the deletion revokes the object.
+    const rule = bindings.naming(keyOf(step));
+    const bound = rule === undefined ? undefined : { reason: `${rule} names it`, holder: rule };
+    const uses = [links.get(step.live?.id.toLowerCase() ?? ""), bound, indirect].filter(
+      (use) => use !== undefined,
+    );
     return (
       uses.find(({ holder }) => holder !== undefined) ??
       uses[0] ??
-      (reason === undefined ? undefined : { reason })
+      (doubt === undefined ? undefined : { reason: doubt })
     );
   };
 
   // A role that is kept keeps its policies too.
   const steps = protect(planned, (step) => (step.kind === roleKind ? useOf(step) : undefined));
-  const ofRoles = roleUsers(steps, state, { links, unselected });
+  const ofRoles = roleUsers(steps, state, { links, bindings, unselected });
   return protect(steps, (step) =>
     step.kind === policyKind ? useOf(step, ofRoles.get(keyOf(step))) : undefined,
   );
@@ -121,12 +129,11 @@ async function readAclUsers(
   const doubts: string[] = [];
 
   addTokens(await readTokens(client), "");
-  const rules = [plannedRules(await readBindingRules(client), steps, namespace)];
-  // An auth method of the default namespace can log in to others.
+  const rules: (readonly LocatedRule[])[] = [plannedRules(await readBindingRules(client), steps, namespace)];
   const inherit = (query: Elsewhere): Promise<readonly AclBindingRule[] | undefined> =>
     namespace === ""
       ? Promise.resolve([])
-      : unlessHidden(readBindingRules(client, { ...query, ns: defaultNamespace }));
+      : unlessHidden(readInheritedRules(client, { ...query, ns: defaultNamespace }));
   const inherited = await inherit({});
   if (inherited === undefined) {
     doubts.push("the token cannot read the binding rules of the default namespace");
@@ -138,7 +145,7 @@ async function readAclUsers(
     const lists = tokens && [await unlessHidden(readBindingRules(client, { dc })), await inherit({ dc })];
     if (lists?.includes(undefined) !== false) doubts.push(`local tokens in ${dc} may use it`);
     addTokens(tokens ?? [], ` in ${dc}`);
-    rules.push(...(lists ?? []).filter((list) => list !== undefined));
+    rules.push((lists ?? []).flatMap((list) => list ?? []).map((rule) => ({ ...rule, place: ` in ${dc}` })));
   }
 
   // The defaults of all namespaces are in the default one.
@@ -155,6 +162,17 @@ async function readAclUsers(
     add(use, ACLs?.PolicyDefaults, ACLs?.RoleDefaults);
   }
   return { links, rules: rules.flat(), doubt: doubts[0], unselected };
+}
+
+/** Reads the rules of the default namespace's auth methods that can log in to other namespaces. */
+async function readInheritedRules(client: HttpClient, query: Elsewhere): Promise<readonly AclBindingRule[]> {
+  const lists: (readonly AclBindingRule[])[] = [];
+  for (const [name, rules] of Map.groupBy(await readBindingRules(client, query), (rule) => rule.AuthMethod)) {
+    const method = await readAuthMethod(client, name, query);
+    // A Kubernetes method can also map namespaces in its `Config`.
+    if (method?.NamespaceRules?.length || method?.Type === "kubernetes") lists.push(rules);
+  }
+  return lists.flat();
 }
 
 function plannedRules(
@@ -174,35 +192,45 @@ function plannedRules(
   ];
 }
 
-/** A variable in the bind name can have any value, so only the text before the first and after the last counts. */
-function bindingRuleFinder(rules: readonly AclBindingRule[]): (step: PlanStep) => string | undefined {
-  const exact = new Map<string, AclBindingRule>();
-  const byPrefix = new Map<string, Map<string, AclBindingRule>>();
-  for (const rule of rules) {
-    const pattern = `acl-${rule.BindType} ${rule.BindName.toLowerCase()}`;
-    const variableAt = pattern.indexOf("${");
-    if (variableAt < 0) {
-      exact.set(pattern, rule);
-    } else {
-      const bySuffix = byPrefix.getOrInsertComputed(
+/** Describes the binding rule for a policy or role, which it takes by `keyOf`. */
+class Bindings {
+  readonly #exact = new Map<string, string>();
+  /** A variable can have any value, so only the text before the first and after the last counts. */
+  readonly #byPrefixAndSuffix = new Map<string, Map<string, string>>();
+
+  constructor(rules: readonly LocatedRule[]) {
+    for (const { ID, AuthMethod, BindType, BindName, place = "" } of rules) {
+      const pattern = `acl-${BindType} ${BindName.toLowerCase()}`;
+      const label = `the binding rule ${ID || `of ${AuthMethod}`}${place}`;
+      const variableAt = pattern.indexOf("${");
+      if (variableAt < 0) {
+        this.#exact.set(pattern, label);
+        continue;
+      }
+
+      const bySuffix = this.#byPrefixAndSuffix.getOrInsertComputed(
         pattern.slice(0, variableAt),
-        () => new Map<string, AclBindingRule>(),
+        () => new Map(),
       );
-      bySuffix.set(pattern.slice(pattern.lastIndexOf("}") + 1), rule);
+      bySuffix.set(pattern.slice(pattern.lastIndexOf("}") + 1), label);
     }
   }
 
-  return (step) => {
-    const key = keyOf(step);
-    let rule = exact.get(key);
-    for (let length = 0; length <= key.length && byPrefix.size > 0; length += 1) {
-      const bySuffix = byPrefix.get(key.slice(0, length));
+  naming(key: string): string | undefined {
+    return this.#exact.get(key);
+  }
+
+  /** Also finds a rule whose variables can give the name. */
+  matching(key: string): string | undefined {
+    let rule = this.naming(key);
+    for (let length = 0; length <= key.length && this.#byPrefixAndSuffix.size > 0; length += 1) {
+      const bySuffix = this.#byPrefixAndSuffix.get(key.slice(0, length));
       for (let start = 0; bySuffix !== undefined && start <= key.length; start += 1) {
         rule ??= bySuffix.get(key.slice(start));
       }
     }
-    return rule && `the binding rule ${rule.ID || `of ${rule.AuthMethod}`} may name it`;
-  };
+    return rule;
+  }
 }
 
 const policyKey = (name: string): string => keyOf({ kind: policyKind, name });
@@ -211,7 +239,7 @@ const policyKey = (name: string): string => keyOf({ kind: policyKind, name });
 function roleUsers(
   steps: readonly PlanStep[],
   { objects }: ClusterState,
-  { links, unselected }: Pick<AclUsers, "links" | "unselected">,
+  { links, bindings, unselected }: Pick<AclUsers, "links" | "unselected"> & { readonly bindings: Bindings },
 ): ReadonlyMap<string, Use> {
   const roles = new Map(
     [...objects].filter(([, { kind }]) => kind === roleKind).map(([key, role]) => [key, policyNamesOf(role)]),
@@ -223,7 +251,7 @@ function roleUsers(
 
   const users = new Map<string, Use>();
   for (const [role, names] of roles) {
-    const holder = links.get(objects.get(role)?.id.toLowerCase() ?? "")?.holder;
+    const holder = links.get(objects.get(role)?.id.toLowerCase() ?? "")?.holder ?? bindings.matching(role);
     // The run that covers roles removes the links that the role's file lacks.
     const file = unselected?.get(role);
     const lasting = new Set((file === undefined ? names : policyNamesOf(file)).map(policyKey));

@@ -6,14 +6,28 @@ import { listHolders, type HolderSources } from "../../../acl/transition/holders
 import { isPolicy, storedRules, type AclRow } from "../../../acl/transition/rows.ts";
 import { AclTransition, type AclChange, type RowWrite } from "../../../acl/transition/transition.ts";
 import type { AclToken } from "../../../client/config-sync/cluster.ts";
-import { isPolicyOrRole, keyOf, parseRole, policyKind, policyNamesOf, policyObject, roleKind, roleObject, type SyncObject } from "../../../client/config-sync/objects.ts";
+import {
+  isPolicyOrRole,
+  keyOf,
+  parseRole,
+  policyKind,
+  policyNamesOf,
+  policyObject,
+  roleKind,
+  roleObject,
+  type SyncObject,
+} from "../../../client/config-sync/objects.ts";
 import type { PlanStep } from "../../../client/config-sync/plan.ts";
 import { unlessThrown } from "../../../lib/errors.ts";
 import { listAt, textAt } from "../../../lib/text/json-path.ts";
 import { AccessModel, idOf, type AccessContext } from "./access.ts";
 import type { Obstacle, Rehearsal } from "./order.ts";
 
-export interface AclFacts extends Omit<AccessContext, "client">, Pick<HolderSources, "tokens" | "sharing">, Pick<AclChange, "defaultPolicies"> {
+export interface AclFacts
+  extends
+    Omit<AccessContext, "client">,
+    Pick<HolderSources, "tokens" | "sharing">,
+    Pick<AclChange, "defaultPolicies"> {
   /** The defaults of the run's namespace, with their rows. */
   readonly inherited: PolicyLookup;
   /** Absent unless it is of the run's namespace. */
@@ -42,11 +56,16 @@ export class AclRehearsal implements Rehearsal {
     const stored = new AccessModel(facts, inherited);
     this.#namespace = facts.namespace;
     this.#stored = stored;
-    const relevant = changes.filter((step) => changesGrants(step) || (step.kind === policyKind && !step.live));
+    const relevant = changes.filter(
+      (step) => changesGrants(step) || (step.kind === policyKind && !step.live),
+    );
     const after = new Map(relevant.map((step) => [idOf(step), this.#rowOf(step)]));
     this.#after = after;
 
-    const finalRows = new Map([...state.roles.map((role) => [role.ID.toLowerCase(), role] as const), ...after]);
+    const finalRows = new Map([
+      ...state.roles.map((role) => [role.ID.toLowerCase(), role] as const),
+      ...after,
+    ]);
     const holders = listHolders({
       ...facts,
       defaults: inherited.defaults,
@@ -113,9 +132,9 @@ export class AclRehearsal implements Rehearsal {
       keyOf({ kind: policyKind, name }),
     );
     const denies = (name: string): boolean =>
-      this.#transition.versionsOf(this.#stored.policyId(name)).some(
-        (row) => isPolicy(row) && row.Rules.includes('"deny"'),
-      );
+      this.#transition
+        .versionsOf(this.#stored.policyId(name))
+        .some((row) => isPolicy(row) && row.Rules.includes('"deny"'));
     let count = -1;
     for (const keeps of [() => false, denies, () => true]) {
       const names = [...links.values()].flatMap(([name = "", other]) => {

@@ -1,7 +1,12 @@
 /** Reads the cluster, and makes the plan of `config sync`. */
 import { policyHash } from "../../../acl/hashes.ts";
 import { readServerProgram, type ServerProgram } from "../../../client/config-sync/background.ts";
-import { readCluster, type AclPolicy, type ClusterState, type Topology } from "../../../client/config-sync/cluster.ts";
+import {
+  readCluster,
+  type AclPolicy,
+  type ClusterState,
+  type Topology,
+} from "../../../client/config-sync/cluster.ts";
 import { isAclKind, keyOf, policyKind, queryKind, ruleKind } from "../../../client/config-sync/objects.ts";
 import { isChange, planSteps, type PlanStep } from "../../../client/config-sync/plan.ts";
 import { protectReferenced } from "../../../client/config-sync/prune.ts";
@@ -78,4 +83,3 @@ function withoutRefusedAdoption(step: PlanStep, servers: ServerProgram): PlanSte
     reason: `unchanged, but servers refuse to mark it: ${problem.replaceAll(/\s+/gu, " ")}`,
   };
 }
-

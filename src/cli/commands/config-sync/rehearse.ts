@@ -30,7 +30,7 @@ export interface Facts {
   readonly acl: AclFacts | undefined;
 }
 
-/** `held` are the policies and roles that the files drop, but tokens keep. */
+/** `held` are the policies and roles that the files drop, but tokens or binding rules hold. */
 export function rehearse(changes: readonly PlanStep[], held: readonly PlanStep[], facts: Facts): Rehearsed {
   const target = [...changes, ...held.map((step) => ({ ...step, action: "delete" as const }))];
   const schedule = (addsInterims: boolean): Rehearsed => {
@@ -121,7 +121,7 @@ export function blockedLines({ blocked }: Rehearsed, run: SyncRun): readonly str
   return limitLines(lines).map((line) => `  ${line}`);
 }
 
-/** Rejects with `CommandFailure` unless all steps pass, or only wait for the objects that tokens hold. */
+/** Rejects with `CommandFailure` unless all steps pass, or only wait for the held policies and roles. */
 export async function rehearsePlan(
   plan: Plan,
   run: SyncRun,

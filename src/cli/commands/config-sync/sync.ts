@@ -7,12 +7,12 @@ import { CommandFailure, defineCommand, orFail, type CommandContext } from "../.
 import { withProgress } from "../../output/progress.ts";
 import { syncFlags } from "../kv/sync-plan.ts";
 import { findUnlistedAdmins } from "./access.ts";
+import { checkAclMistakes } from "./acl-mistakes.ts";
 import { applyPlan, verify } from "./apply.ts";
 import { adminsFile } from "./layout.ts";
 import { readPlan, type Plan, type SyncRun } from "./plan.ts";
 import { blockedLines, rehearsePlan, type Rehearsed } from "./rehearse.ts";
 import { renderPlan, stepName } from "./render.ts";
-import { ruleWarnings } from "./rule-warnings.ts";
 import { limitLines, loadSource, noFilesFailure } from "./source.ts";
 import { checkDeletions } from "./strays.ts";
 import { availableKinds, openTarget, readFailure, targetFlags } from "./target.ts";
@@ -21,7 +21,7 @@ import { validatePlan } from "./validate.ts";
 const flags = {
   ...targetFlags,
   prune: boolFlag(
-    "Delete the objects of OWNER that have no file, unless something may still use them. Fails if a token holds one.",
+    "Delete the objects of OWNER that have no file, unless something may still use them. Fails if a token or binding rule holds one.",
   ),
   "allow-empty": boolFlag("Allow a directory that has no files."),
   "dry-run": syncFlags["dry-run"],
@@ -36,7 +36,7 @@ const flags = {
     help: "Take the objects of these files from other owners. Takes the patterns of -exclude. May be repeated.",
   },
   check: boolFlag(
-    `Like -dry-run, and exit with 2 if the plan has changes, a token holds what -prune would delete, or one outside ${adminsFile} has acl:write.`,
+    `Like -dry-run, and exit with 2 if the plan has changes, a token or binding rule holds what -prune would delete, or a token outside ${adminsFile} has acl:write.`,
   ),
   strict: boolFlag(
     "List the objects that have neither a file nor an owner. With -check, they count as changes.",
@@ -76,10 +76,11 @@ rules, and compares the rest.`,
     );
     if (!given["allow-empty"]) refuseEmptyPrune(plan, run);
     await orFail(validatePlan(plan, run, context.err), readFailure);
+    const mistakes = await orFail(checkAclMistakes(plan, run), readFailure);
 
     for (const line of renderPlan(plan, given)) context.out(line);
     await orFail(checkDeletions(host.files, plan.steps, run), (reason) => `Error! ${reason}`);
-    await orFail(printWarnings(context, plan, run), readFailure);
+    printWarnings(context, mistakes, run);
     const hasUnlistedAdmins = await orFail(checkAdmins(context, plan, run), readFailure);
     const rehearsed = await orFail(rehearsePlan(plan, run, context.err), readFailure);
     for (const name of new Set(rehearsed.order.filter(({ isInterim }) => isInterim).map(stepName))) {
@@ -117,27 +118,29 @@ function renderHeld(
   run: SyncRun & { readonly writes: boolean; readonly program: string },
 ): string {
   const lines = held.map(({ kind, name, holder }) => escapeInline(`${kind} ${name}: ${holder} holds it`));
-  const commands = new Set(
-    held.map(
-      ({ kind }) => `"${run.program} acl ${kind === policyKind ? "policy" : "role"} delete -name=NAME"`,
-    ),
-  );
+  const nouns = [...new Set(held.map(({ kind }) => (kind === policyKind ? "policy" : "role")))];
+  const commands = (rest: string): string =>
+    nouns.map((noun) => `"${run.program} acl ${noun} ${rest}"`).join(" or ");
   const waiting = blockedLines(rehearsed, run);
   return [
     `Error! ${run.writes ? "Applied the safe changes, but these" : "These"} have no file, and still grant access:`,
     ...limitLines(lines).map((line) => `  ${line}`),
     ...(waiting.length > 0 ? ["These changes wait for them:", ...waiting] : []),
-    `Remove them from their tokens, or delete the tokens, and sync again. To revoke one from all tokens, run ${[...commands].join(" or ")}`,
+    `Update or delete their holders, and sync again. To revoke one from all holders, run ${commands("delete -name=NAME")}`,
+    `To rename one, run ${commands("update -id=ID -name=NAME")} before the sync`,
   ].join("\n");
 }
 
-async function printWarnings({ err }: Pick<CommandContext, "err">, plan: Plan, run: SyncRun): Promise<void> {
-  const { source } = run;
+function printWarnings(
+  { err }: Pick<CommandContext, "err">,
+  mistakes: readonly string[],
+  { source }: SyncRun,
+): void {
   for (const pattern of source.unusedPatterns) {
     err(`Warning: -exclude=${escapeInline(pattern)} matches no file and no object`);
   }
   for (const pattern of source.unusedTakes) err(`Warning: -take=${escapeInline(pattern)} matches no file`);
-  for (const warning of await ruleWarnings(plan, run)) err(`Warning: ${escapeInline(warning)}`);
+  for (const warning of mistakes) err(`Warning: ${escapeInline(warning)}`);
 }
 
 async function prepare(context: CommandContext<typeof flags>): Promise<SyncRun> {

@@ -4,8 +4,24 @@ import { bindingSchemaOf } from "../../../acl/login/binding-schema.ts";
 import type { BindingSchema } from "../../../acl/login/identity.ts";
 import { checkSelectorSize } from "../../../acl/login/selector-size.ts";
 import { checkGrantsFit } from "../../../acl/rules-limit.ts";
-import { emptyPolicy, readAuthMethod, type AclPolicy, type ClusterState } from "../../../client/config-sync/cluster.ts";
-import { isAclKind, keyOf, methodOf, parseRole, parseRule, policyKind, policyNamesOf, roleKind, ruleKind, type SyncObject } from "../../../client/config-sync/objects.ts";
+import {
+  emptyPolicy,
+  readAuthMethod,
+  type AclPolicy,
+  type ClusterState,
+} from "../../../client/config-sync/cluster.ts";
+import {
+  isAclKind,
+  keyOf,
+  methodOf,
+  parseRole,
+  parseRule,
+  policyKind,
+  policyNamesOf,
+  roleKind,
+  ruleKind,
+  type SyncObject,
+} from "../../../client/config-sync/objects.ts";
 import { isChange, ownershipProblem, type PlanStep } from "../../../client/config-sync/plan.ts";
 import type { HttpClient } from "../../../client/http/http-client.ts";
 import { escapeInline } from "../../../lib/text/characters.ts";
@@ -104,7 +120,8 @@ export async function validatePlan(
     const keepsRules = step.kind === policyKind && step.live !== undefined && !step.paths.includes("Rules");
     if (!isChange(step) || keepsRules) return;
     file.verify((object) => serverProblem(object, step.live, servers));
-    const tolerated = isConsul && !isAclKind(step.kind) ? serverProblem(file.object, step.live, "proconsul") : undefined;
+    const tolerated =
+      isConsul && !isAclKind(step.kind) ? serverProblem(file.object, step.live, "proconsul") : undefined;
     if (tolerated !== undefined) {
       warn(escapeInline(`Warning: ${file.path}: Proconsul servers would refuse it: ${tolerated}`));
     }
@@ -114,4 +131,3 @@ export async function validatePlan(
     if (step.kind === roleKind) file.verify((role) => grantsProblem(role, state, run));
   });
 }
-

@@ -1,0 +1,180 @@
+/** `config sync` fails rather than leave access that the files do not grant, and names grants without effect. */
+import { afterAll, beforeAll, expect, test } from "bun:test";
+import { jwtMethod, noRules, readRule, World, type Files } from "./world.ts";
+
+const world = new World();
+beforeAll(() => world.startAlone());
+afterAll(() => world[Symbol.asyncDispose]());
+
+const rule = (BindName: string, Selector: string | null = "", BindType = "role"): object => ({
+  BindType,
+  BindName,
+  Selector,
+});
+const addMethod = (Name: string, more: object = {}): Promise<unknown> =>
+  world.call("PUT acl/auth-method", { ...jwtMethod, Name, ...more });
+const addRule = async (AuthMethod: string, body: object): Promise<string> =>
+  (await world.call<{ ID: string }>("PUT acl/binding-rule", { AuthMethod, ...body })).ID;
+const failure = (part: string): { exit: number; text: string } => ({
+  exit: 1,
+  text: expect.stringContaining(part),
+});
+
+test("an unmapped claim fails the plan under a negation, and otherwise warns", async () => {
+  await addMethod("claims");
+  await world.call("PUT acl/auth-method", {
+    Name: "aws",
+    Type: "aws-iam",
+    Config: {
+      BoundIAMPrincipalARNs: ["arn:aws:iam::123456789012:role/a"],
+      EnableIAMEntityDetails: true,
+      IAMEntityTags: ["team"],
+    },
+  });
+  const outcome = async (method: string, selector: string): Promise<string> => {
+    const rules = [rule("a", "", "service"), rule("b", selector, "service")];
+    const { exit, text } = await world.sync(
+      { [`binding-rules/${method}.json`]: rules },
+      "claims",
+      "-dry-run",
+    );
+    if (exit === 0) return text.includes("maps no claim") ? "warns" : "passes";
+    return /Nothing was written:\n.*json:7: the auth method maps no claim/u.test(text) ? "fails" : text;
+  };
+  for (const [method, selector, expected] of [
+    ["claims", 'value.teem != "a"', "fails"],
+    ["claims", 'value.team == "a" and not (value.team == "b" or value.teem == "c")', "fails"],
+    ["claims", '"a" not in list.groups', "fails"],
+    ["claims", "list.groups is empty", "fails"],
+    ["claims", '"teem" not in value', "fails"],
+    ["claims", 'value.team != "a" and value.teem == "b"', "warns"],
+    ["claims", 'not (value.team == "a") and "team" in value and value is not empty', "passes"],
+    ["aws", 'entity_tags.teem != "a"', "fails"],
+    ["aws", 'entity_tags.team != "a" and "b" not in entity_name', "passes"],
+  ] as const) {
+    expect(await outcome(method, selector), selector).toBe(expected);
+  }
+});
+
+test("a selector of null is refused, and an absent one matches every login", async () => {
+  await addMethod("open");
+  const files = (one: object): Files => ({ "binding-rules/open.json": [one] });
+  expect(await world.sync(files(rule("a", null)), "open")).toEqual(failure("open.json:5: Selector is null"));
+  const absent = { BindType: "service", BindName: "a", BindVars: null };
+  expect(await world.apply(files(absent), "open", "-dry-run")).toContain("1 to create");
+});
+
+test("an unmarked rule with a new rule's target fails the first sync of its method, and later ones warn", async () => {
+  await Promise.all([addMethod("first"), addMethod("second")]);
+  const files = (...rules: readonly object[]): Files => ({ "binding-rules/first.json": rules });
+  const [wide, narrow] = [rule("ops", "", "service"), rule("ops", 'value.team == "ops"', "service")];
+  const id = await addRule("first", wide);
+  await addRule("second", rule("dev", "", "service"));
+  await addRule("first", rule("dev", "", "node"));
+  // The owner's rules of another method do not count.
+  await world.apply({ "binding-rules/second.json": [narrow] }, "ops");
+
+  expect(await world.sync(files(narrow), "ops")).toEqual({
+    exit: 1,
+    text: expect.stringMatching(
+      new RegExp(`^Error! Nothing was written:\\n.*${id}.*To keep it, add it`, "u"),
+    ),
+  });
+  expect(await world.apply(files(narrow, wide), "ops", "-dry-run")).not.toContain("Warning");
+  const describe = (text: string): Promise<unknown> =>
+    world.run(["acl", "binding-rule", "update", `-id=${id}`, `-description=${text}`]);
+  await describe("[managed-by: terraform]");
+  expect(await world.apply(files(narrow), "ops", "-dry-run")).not.toContain("Warning");
+  await describe("[managed-by: ]");
+
+  const other = rule("dev", 'value.team == "dev"', "service");
+  expect(await world.apply(files(other), "ops")).not.toContain("Warning");
+  for (const flag of ["", "-check"]) {
+    expect(await world.apply(files(other, narrow), "ops", flag)).toContain(
+      `Warning: binding-rules/first.json: the binding rule ${id}`,
+    );
+  }
+});
+
+test("a rule that is only adopted warns of an unmarked one with its target", async () => {
+  await addMethod("adopted");
+  const [filed, unfiled] = [
+    rule("a", 'value.team == "a"', "service"),
+    rule("a", 'value.team == "b"', "service"),
+  ];
+  await addRule("adopted", filed);
+  const id = await addRule("adopted", unfiled);
+  expect(await world.apply({ "binding-rules/adopted.json": [filed] }, "adopted")).toContain(id);
+});
+
+test("the plan names an unknown datacenter, and a policy without a rule", async () => {
+  const terraform = `resource "consul_acl_policy" "a" {\n  rules = <<EOT\n${readRule}EOT\n}\n`;
+  const files = {
+    "policies/comma.hcl": readRule,
+    "policies/comma.meta.json": { Datacenters: "dc1,dc2" },
+    "policies/here.hcl": readRule,
+    "policies/here.meta.json": { Datacenters: "dc1" },
+    "policies/none.hcl": noRules,
+    "policies/pasted.hcl": terraform,
+    "policies/tenant.hcl": 'namespace "team" { policy = "read" }',
+    "roles/far.json": {
+      ServiceIdentities: [{ ServiceName: "a", Datacenters: ["dc1", "dc3"] }],
+      TemplatedPolicies: [{ TemplateName: "builtin/dns", Datacenters: ["dc4"] }],
+      NodeIdentities: [{ NodeName: "a", Datacenter: "dc5" }],
+    },
+  };
+  expect<unknown>((await world.apply(files, "void")).match(/(?<=Warning: ).*?(?=, )/gu)).toEqual([
+    'policies/comma.hcl: it is limited to the datacenter "dc1,dc2"',
+    "policies/pasted.hcl: the file has no ACL rule",
+    ...["dc3", "dc4", "dc5"].map((name) => `roles/far.json: it is limited to the datacenter "${name}"`),
+  ]);
+});
+
+test("-prune fails while a rule can bind a remaining role that links a deleted policy", async () => {
+  await addMethod("teams");
+  const role = { "roles/t-a.json": { Policies: [{ Name: "gone" }] } };
+  await world.apply({ ...role, "policies/gone.hcl": readRule }, "teams");
+  await addRule("teams", rule("u-${value.team}"));
+  expect(await world.apply(role, "teams", "-prune")).toContain("keep    acl-policy gone");
+
+  const id = await addRule("teams", rule("t-${value.team}"));
+  expect(await world.sync(role, "teams", "-prune")).toEqual(
+    failure(`acl-policy gone: the binding rule ${id} holds it`),
+  );
+  expect(await world.apply({}, "teams", "-prune -allow-empty")).toContain("2 to delete");
+});
+
+test("-prune fails while a rule names a deleted role, and passes once the rule goes or the role is renamed", async () => {
+  await addMethod("named");
+  const files = (role: string, bound = role): Files => ({
+    [`roles/${role}.json`]: { Description: "a" },
+    "binding-rules/named.json": [rule(bound)],
+  });
+  await world.apply(files("old"), "named");
+  const held = await world.sync(files("new", "old"), "named", "-prune -dry-run");
+  expect(held).toEqual(failure('acl role update -id=ID -name=NAME" before the sync'));
+  expect((await world.sync(files("new", "old"), "named", "-prune -check")).exit).toBe(2);
+  expect(await world.apply(files("new"), "named", "-prune -dry-run")).toContain("delete  acl-role old");
+
+  const { ID } = await world.call<{ ID: string }>("GET acl/role/name/old");
+  await world.call("PUT acl/token", { Roles: [{ ID }] });
+  await world.run(`acl role update -id=${ID} -name=new`);
+  await world.apply(files("new"), "named", "-prune");
+});
+
+test("a rule of the default namespace holds a namespace's role only if its method logs in to others", async () => {
+  await world.call("PUT namespace", { Name: "tenant" });
+  await addMethod("inward");
+  await addMethod("outward", { NamespaceRules: [{ BindNamespace: "tenant" }] });
+  for (const name of ["inward", "outward"]) await addRule(name, rule(name));
+  const flags = "-namespace=tenant -kind=acl -prune -allow-empty";
+  await world.apply(
+    { "roles/inward.json": { Description: "a" }, "roles/outward.json": { Description: "a" } },
+    "t",
+    flags,
+  );
+  expect(await world.sync({}, "t", flags)).toEqual({
+    exit: 1,
+    text: expect.stringMatching(/^delete {2}acl-role inward\nkeep {4}acl-role outward \(the binding rule/u),
+  });
+});
