@@ -1,4 +1,4 @@
-/** `config sync` names a bad file before it writes anything. The line is 1 unless the error has a position or a field. */
+/** `config sync` names a bad file before it writes anything, with the line of its position or field, or else 1. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { defaults, readRule, World } from "./world.ts";
 
