@@ -178,3 +178,12 @@ test("a rule of the default namespace holds a namespace's role only if its metho
     text: expect.stringMatching(/^delete {2}acl-role inward\nkeep {4}acl-role outward \(the binding rule/u),
   });
 });
+
+test("-hidden skips the .gitkeep of an export, and -strict still checks its folder", async () => {
+  await world.call("POST query", { Name: "stray", Service: { Service: "web" } });
+  const flags = "-hidden -check -strict -allow-empty -kind=prepared-query";
+  expect(await world.sync({ "queries/.gitkeep": "" }, "keep", flags)).toEqual({
+    exit: 2,
+    text: expect.stringContaining("extra   prepared-query stray"),
+  });
+});

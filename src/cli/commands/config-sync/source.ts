@@ -128,7 +128,7 @@ async function readFiles(
     const [top = ""] = path.split("/");
     // A pattern also counts as used if it matches a file that is skipped anyway.
     const isNamed = isExcluded(path) || (path === top && isExcluded(`${path}/`));
-    if (path.endsWith(".md")) return true;
+    if (path.endsWith(".md") || path.endsWith("/.gitkeep")) return true;
     if (known.includes(top)) {
       knownNames.add(top);
       return false;
