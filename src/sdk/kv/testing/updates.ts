@@ -1,38 +1,29 @@
 /** Runs the changes of `update` without an agent. */
+import { expect } from "bun:test";
 import { jsonCodec } from "../codecs.ts";
 import { changeValue } from "../stored-value.ts";
+import type { Parser } from "../types.ts";
 
-export interface Row {
-  id?: number;
-  n?: number;
-}
-export interface Document extends Row {
-  list: Row[];
-}
-export type Change = (value: Document) => unknown;
-
-export async function updated(
-  stored: string | Uint8Array,
-  change: Change,
-  parser?: (value: unknown) => unknown,
-): Promise<string> {
+/** Returns the text to store, and the result of `update`. */
+export async function update<T>(
+  stored: string | Uint8Array | undefined,
+  change: (value: T) => unknown,
+  parser?: Parser<unknown>,
+): Promise<{ readonly text: string | undefined; readonly value: unknown }> {
   const Value = typeof stored === "string" ? new TextEncoder().encode(stored) : stored;
-  const { bytes } = await changeValue(jsonCodec(parser), { Key: "k", Value }, (value) =>
-    change(value as Document),
+  const { bytes, value } = await changeValue(jsonCodec(parser), { Key: "k", Value }, (one) =>
+    change(one as T),
   );
-  return new TextDecoder().decode(bytes);
+  return { text: bytes && new TextDecoder().decode(bytes), value };
 }
 
-export const withList =
-  (change: (list: Row[]) => Row[]): Change =>
-  ({ list }) => ({ list: change(list) });
+/** Expects `INVALID_VALUE`, and returns its message. */
+export async function refusal(updating: Promise<unknown>): Promise<string> {
+  const error: unknown = await updating.catch((thrown: unknown) => thrown);
+  expect(error).toMatchObject({ code: "INVALID_VALUE" });
+  return (error as Error).message;
+}
 
 /** Drops the field `extra` at every level, as a schema does. */
 export const stripping = (value: unknown): unknown =>
   JSON.parse(JSON.stringify(value, (name, field: unknown) => (name === "extra" ? undefined : field)));
-
-export type Members = Record<string, Row>;
-export const withMembers =
-  (change: (members: Members) => unknown): Change =>
-  (value) =>
-    change(value as unknown as Members);
