@@ -124,14 +124,15 @@ describe("a write that its agent has given up does not replace a later one", () 
   });
 });
 
-test("a deposed leader forwards the write of a sender that names no node, such as a Consul agent", () => {
+test("a deposed leader forwards the write of an unknown sender, such as a server of another datacenter", () => {
   const { cluster, leader, call } = start("client");
   leader.stall(3_000);
   cluster.pass(3_500);
   expect(cluster.leader).not.toBe(leader);
 
   const life = must(cluster.client.life, "the client agent runs");
-  const pool = new RpcPool({ net: cluster.network.netOf(life), clock: life.clock }, clientPoolOptions);
+  const net = cluster.network.netOf({ address: "10.0.1.1", isOver: false, stalledUntilMs: 0 });
+  const pool = new RpcPool({ net, clock: life.clock }, clientPoolOptions);
   const DirEnt = { ...kvsApply.request.zero.DirEnt, Key: "order", Value: Buffer.from("paid") };
   const request = { ...kvsApply.request.zero, Datacenter: "dc1", Op: "set", DirEnt };
   const server = { name: leader.name, rpc: { host: leader.address, port: 8300 } };

@@ -3,9 +3,13 @@ import { expect, setDefaultTimeout, test } from "bun:test";
 import { returnedWrite } from "../../src/domain/errors/codes.ts";
 import { recoveryIndexRaise } from "../../src/domain/index-raise.ts";
 import { must } from "../../src/lib/assert.ts";
+import type { Member } from "../../src/ports/members.ts";
+import { features } from "../../src/wire/gossip/features.ts";
+import { VersionGate } from "../../src/wire/gossip/version-gate.ts";
 import type { SimHost } from "../cluster/host.ts";
 import { SimCluster } from "./cluster.ts";
 import { http } from "./http.ts";
+import { patched } from "./scenario.ts";
 import { timeoutMs } from "./testing/suites.ts";
 
 setDefaultTimeout(timeoutMs);
@@ -57,6 +61,24 @@ test.each(cuts)(
       results: Array(3).fill("200 new"),
       isDeposed: true,
     });
+  },
+);
+
+test.each(["follower", "client"])(
+  "a write that was given up at a %s stays undone beside a Consul server",
+  (place) => {
+    const consul = { name: "consul", status: "failed", tags: { id: "x" } } as unknown as Member;
+    using _ = patched(
+      VersionGate.prototype,
+      "serversBelow",
+      (real) =>
+        function (this: VersionGate, level) {
+          return level === features.originNodes.level ? [consul] : real.call(this, level);
+        },
+    );
+
+    const { results } = writeDuringCut({ direction: "both", cutMs: 2_200, place }, { givesUp: true });
+    expect(results).toEqual(Array(3).fill("200 new"));
   },
 );
 

@@ -22,13 +22,15 @@ export interface GrpcSessions {
 }
 
 const serverStreamsMax = 4_096;
+/** Closes the connection of an agent whose reset a network cut has lost. It counts toward that agent's limit. */
+const keepalive = { intervalMs: 60_000, timeoutMs: 30_000 };
 
 /** Returns a connection handler that passes each call to `serve`, which must end it. */
 export function openGrpcAcceptor(
   serve: (call: GrpcCall) => Promise<void>,
   log: Log,
 ): (connection: Connection, rest: Uint8Array) => void {
-  const sessions = openGrpcSessions(serve, log, { streamsMax: serverStreamsMax });
+  const sessions = openGrpcSessions(serve, log, { streamsMax: serverStreamsMax, keepalive });
   return (connection, rest) => sessions.accept(toDuplex(connection, rest));
 }
 
