@@ -1,7 +1,7 @@
 /** The commands' checks of wildcards in intentions and terminating gateways, at an agent with ACLs. */
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from "bun:test";
 import { join } from "node:path";
-import { intentions, rootToken, World, type Token } from "../config-sync/world.ts";
+import { intentions, rootToken, World, type Files, type Token } from "../config-sync/world.ts";
 
 setDefaultTimeout(120_000);
 const world = new World();
@@ -129,6 +129,34 @@ test("config write names the services with sidecars that a terminating gateway's
   for (const entry of [gateway("*", "Ledger"), gateway("external")]) {
     expect(await write(entry)).toMatchObject(written("terminating-gateway/out"));
   }
+});
+
+test("a plan is checked as a whole, and fails only for a new or changed intention", async () => {
+  const plan = (files: Files): ReturnType<World["sync"]> =>
+    world.sync(files, "team", "-dry-run -kind=config");
+  const warned = (text: string): object => ({
+    exit: 0,
+    text: expect.stringContaining(`Warning: config/${text}`),
+  });
+  const open = { "config/e.json": fromWeb("e", health) };
+  expect(await plan(open)).toEqual({
+    exit: 1,
+    text: expect.stringMatching(/config\/e\.json.* web => e overrides/u),
+  });
+  expect(await plan({ "config/e.json": fromWeb("e", admin) })).toMatchObject(warned("e.json: web => e "));
+  const allowAll = intentions("*", { Name: "*", Action: "allow" });
+  for (const files of [
+    { ...open, "config/all.json": allowAll },
+    { "config/e.json": fromWeb("e", health, rest) },
+  ]) {
+    expect(await plan(files)).toEqual({ exit: 0, text: expect.not.stringContaining("Warning") });
+  }
+
+  await world.call("PUT config", open["config/e.json"]);
+  expect(await plan(open)).toMatchObject(warned("e.json: web => e "));
+  expect(await plan({ "config/all.json": closed })).toMatchObject(warned("all.json: web => e "));
+  expect((await plan({ "config/e.json": fromWeb("e", health, health) })).exit).toBe(1);
+  expect(await plan({ "config/out.json": gateway("*") })).toMatchObject(warned('out.json: "*" also covers'));
 });
 
 test("a lookup of mesh endpoints by tag keeps the terminating gateways", async () => {

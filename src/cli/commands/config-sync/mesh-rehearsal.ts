@@ -15,7 +15,7 @@ export interface MeshFacts extends RelatedEntries {
   readonly namespace: string;
 }
 
-function changeOf({ wanted, live }: PlanStep): EntryChange | undefined {
+export function changeOf({ wanted, live }: PlanStep): EntryChange | undefined {
   const { entry } = wanted ?? live ?? {};
   return entry && { entry, isGone: wanted === undefined };
 }

@@ -26,8 +26,10 @@ import { isChange, ownershipProblem, type PlanStep } from "../../../client/confi
 import type { HttpClient } from "../../../client/http/http-client.ts";
 import { escapeInline } from "../../../lib/text/characters.ts";
 import { textAt } from "../../../lib/text/json-path.ts";
+import { wildcardProblems } from "../intention/wildcards.ts";
 import { BadFileError, type ObjectFile } from "./files.ts";
 import { catchAllName, folderOf } from "./layout.ts";
+import { changeOf } from "./mesh-rehearsal.ts";
 import type { Plan, SyncRun } from "./plan.ts";
 import { serverProblem } from "./server-problem.ts";
 import { checkEach } from "./source.ts";
@@ -102,6 +104,22 @@ function grantsProblem(
   return undefined;
 }
 
+async function checkWildcards(
+  steps: readonly PlanStep[],
+  { client, source }: SyncRun,
+  warn: (line: string) => void,
+): Promise<void> {
+  const changes = steps.filter(isChange).flatMap((step) => changeOf(step) ?? []);
+  const stepOf = new Map(steps.map((step) => [step.wanted?.entry, step]));
+  checkEach(await wildcardProblems(client, changes), ({ change, text, isFatal }) => {
+    const step = stepOf.get(change.entry);
+    const file = step && source.files.get(keyOf(step));
+    // Marking a stored entry opens nothing.
+    if (isFatal && (step?.live === undefined || step.paths.length > 0)) file?.verify(() => text);
+    warn(escapeInline(`Warning: ${file?.path}: ${text}`));
+  });
+}
+
 /** Rejects with `CommandFailure`, or another `ProconsulError`. */
 export async function validatePlan(
   { state, steps, servers }: Plan,
@@ -130,4 +148,5 @@ export async function validatePlan(
     }
     if (step.kind === roleKind) file.verify((role) => grantsProblem(role, state, run));
   });
+  await checkWildcards(steps, run, warn);
 }
