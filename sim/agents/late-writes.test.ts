@@ -187,6 +187,16 @@ describe.each([...places])("at a %s, no connection is reset", (place) => {
   });
 });
 
+test("a timeout at the only server resets no connection, so later writes succeed", () => {
+  const config = { limits: { rpc_client_timeout: "2s" } };
+  const { cluster, leader, send } = start("client", { plan: { serverCount: 1 }, config });
+  leader.stall(2_500);
+  const replies = [0, 1_000].map((ms) => cluster.sleep(ms).then(() => send(`PUT /v1/kv/k${ms}`)));
+
+  const statuses = cluster.run(() => Promise.all(replies)).map(({ status }) => status);
+  expect([statuses, resetCount()]).toEqual([[500, 200], 0]);
+});
+
 test.each([...places])("at a %s, waits and sessions outlast a reset", (place) => {
   const { cluster, leader, send, call, insist } = start(place);
   const sessions = [0, 1, 2].map(

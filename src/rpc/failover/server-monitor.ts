@@ -146,7 +146,9 @@ export class ServerMonitor {
   /** Returns the error of a failed write. Discards what a silent server has not received, which could undo a later write. */
   #giveUp({ server, isSilent }: ServerWatch, error: unknown): unknown {
     const reported = withUnknownOutcome(error);
-    if (isSilent && reported !== error) {
+    // TCP keeps the order of the writes to an only server, and the others in flight may still succeed.
+    const [only, ...others] = this.#deps.alternatives?.(server) ?? [];
+    if (isSilent && reported !== error && (only?.name !== server.name || others.length > 0)) {
       this.#deps.pool.discard(server);
       this.#deps.grpc?.lost(server.rpc);
     }
