@@ -2,6 +2,7 @@
 import { afterEach, describe, expect, setDefaultTimeout, spyOn, test } from "bun:test";
 import { must } from "../../src/lib/assert.ts";
 import { clientPoolOptions, RpcPool } from "../../src/rpc/rpc-pool.ts";
+import { DirEntry, KVSRequest } from "../../src/wire/kv/structs.ts";
 import { kvsApply } from "../../src/wire/rpc/methods.ts";
 import { rpcType } from "../../src/wire/rpc/rpc-type.ts";
 import { managementSecret } from "../cluster/host-config.ts";
@@ -133,8 +134,8 @@ test("a deposed leader forwards the write of an unknown sender, such as a server
   const life = must(cluster.client.life, "the client agent runs");
   const net = cluster.network.netOf({ address: "10.0.1.1", isOver: false, stalledUntilMs: 0 });
   const pool = new RpcPool({ net, clock: life.clock }, clientPoolOptions);
-  const DirEnt = { ...kvsApply.request.zero.DirEnt, Key: "order", Value: Buffer.from("paid") };
-  const request = { ...kvsApply.request.zero, Datacenter: "dc1", Op: "set", DirEnt };
+  const DirEnt = DirEntry.make({ Key: "order", Value: new TextEncoder().encode("paid") });
+  const request = KVSRequest.make({ Datacenter: "dc1", Op: "set", DirEnt });
   const server = { name: leader.name, rpc: { host: leader.address, port: 8300 } };
   cluster.run(() => pool.call(server, { method: kvsApply, request }));
 

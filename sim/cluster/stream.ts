@@ -1,8 +1,8 @@
 /**
  * Simulated TCP connection with ordering, half-close, backpressure and resets.
  *
- * Data is retransmitted until a partition heals, also after its socket is closed. Only a reset discards it. A host whose
- * process died responds with a reset; a powered-off host is silent.
+ * Data is retransmitted until a partition heals, also after its socket is closed. Only a reset discards it. A host
+ * whose process died responds with a reset; a powered-off host is silent.
  */
 import type { Connection, ConnectionHandler, NetAddress } from "../../src/lib/net.ts";
 import { failure, retransmitMs, type Endpoint, type Link } from "./link.ts";

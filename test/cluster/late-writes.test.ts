@@ -1,4 +1,4 @@
-/** TCP delivers a write after a network cut, unless its connection was reset. `PROCONSUL_TEST_CONSUL` replaces Consul 1.7. */
+/** TCP delivers a write after a cut, unless its connection was reset. `PROCONSUL_TEST_CONSUL` replaces Consul 1.7. */
 import { expect, test } from "bun:test";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";

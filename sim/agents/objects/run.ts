@@ -6,7 +6,7 @@ import { intentionEndpoints } from "../../../src/server/mesh/config/intention.ts
 import { intentionGet } from "../../../src/wire/rpc/intention-methods.ts";
 import { managementSecret } from "../../cluster/host-config.ts";
 import { leaderOf } from "../../cluster/convergence.ts";
-import { correctionWorldOf } from "../../cluster/corrections.ts";
+import { correctionWorldOf } from "../../cluster/writes/corrections.ts";
 import { defaultTiming } from "../../cluster/plan.ts";
 import type { SimHost } from "../../cluster/host.ts";
 import { countResults, ObjectClients } from "../../histories/objects/clients.ts";

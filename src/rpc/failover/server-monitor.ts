@@ -143,7 +143,7 @@ export class ServerMonitor {
       : reply;
   }
 
-  /** Returns the error of a failed write. Discards what a silent server has not received, which could undo a later write. */
+  /** Returns a failed write's error. Discards what a silent server has not received: it could undo a later write. */
   #giveUp({ server, isSilent }: ServerWatch, error: unknown): unknown {
     const reported = withUnknownOutcome(error);
     // TCP keeps the order of the writes to an only server, and the others in flight may still succeed.

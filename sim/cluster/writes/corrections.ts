@@ -1,10 +1,10 @@
-/** Runs the callers of `../histories/corrections.ts` on simulated agents. */
-import { must } from "../../src/lib/assert.ts";
-import type { SimCluster } from "../agents/cluster.ts";
-import { http } from "../agents/http.ts";
-import type { CorrectionWorld } from "../histories/corrections.ts";
-import { managementSecret } from "./host-config.ts";
-import type { SimHost } from "./host.ts";
+/** Runs the callers of `../../histories/corrections.ts` on simulated agents. */
+import { must } from "../../../src/lib/assert.ts";
+import type { SimCluster } from "../../agents/cluster.ts";
+import { http } from "../../agents/http.ts";
+import type { CorrectionWorld } from "../../histories/corrections.ts";
+import { managementSecret } from "../host-config.ts";
+import type { SimHost } from "../host.ts";
 
 /** Exceeds the writes within a caller's patience. */
 const recentEntries = 300;

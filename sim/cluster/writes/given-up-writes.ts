@@ -2,13 +2,13 @@
  * Checks that an agent sends no more of a write once it has answered its caller with an error. These callers are
  * patient, so only the agent gives a write up. See docs/reference/guarantees.md#writes-that-time-out.
  */
-import { silentServer } from "../../src/domain/errors/codes.ts";
-import { rpcType } from "../../src/wire/rpc/rpc-type.ts";
-import type { SimCluster } from "../agents/cluster.ts";
-import { http } from "../agents/http.ts";
-import { Violation } from "../raft/violation.ts";
-import { managementSecret } from "./host-config.ts";
-import type { SimHost } from "./host.ts";
+import { silentServer } from "../../../src/domain/errors/codes.ts";
+import { rpcType } from "../../../src/wire/rpc/rpc-type.ts";
+import type { SimCluster } from "../../agents/cluster.ts";
+import { http } from "../../agents/http.ts";
+import { Violation } from "../../raft/violation.ts";
+import { managementSecret } from "../host-config.ts";
+import type { SimHost } from "../host.ts";
 
 export class GivenUpWrites {
   /** Writes that failed because a server was silent. */
