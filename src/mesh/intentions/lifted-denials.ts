@@ -55,7 +55,8 @@ export function liftedDenials(stored: readonly Intention[], changes: readonly En
   return [...found.values()];
 }
 
-const sourceKey = (one: Intention, name = sourceName(one)): string => `${one.SourcePeer}/${name}`;
+const sourceKey = (one: Intention, name = sourceName(one)): string =>
+  `${one.SourcePeer.toLowerCase()}/${name}`;
 
 const nameOf = (one: Intention): string =>
   `${one.SourcePeer && `peer:${one.SourcePeer}/`}${sourceName(one)} => ${destinationOf(one)}`;

@@ -213,6 +213,16 @@ test("a request is allowed if the first intention that matches its source allows
   );
 });
 
+test("a denial holds beside a wildcard that spells its peer differently", () => {
+  const intentions = [
+    { ...intention("web", "deny"), SourcePeer: "East" },
+    { ...intention("*", "allow"), SourcePeer: "east" },
+  ];
+  const filter = connectionRbac({ intentions, isAllowedByDefault: false, trustDomain, peers });
+  const request = { ...requests[0]!, peer: "east", isBrought: false };
+  expect(["web", "api"].map((source) => passes(filter, { ...request, source }))).toEqual([false, true]);
+});
+
 test("a connection is allowed if the first intention that matches its source allows all requests", async () => {
   await fc.assert(
     fc.property(someIntentions, fc.boolean(), origin, (intentions, isAllowedByDefault, { peer }) => {

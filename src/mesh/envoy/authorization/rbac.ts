@@ -122,7 +122,7 @@ function sourcesOf(
     { readonly callers: ReturnType<PrincipalsOf>; readonly named: Map<string, Source> }
   >();
   for (const intention of intentions) {
-    const [name, peer] = [sourceName(intention), intention.SourcePeer];
+    const [name, peer] = [sourceName(intention), intention.SourcePeer.toLowerCase()];
     const cluster = clusters.get(peer) ?? {
       callers: callersOf({ trustDomain, peers }, peer),
       named: new Map(),
