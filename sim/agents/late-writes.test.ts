@@ -1,6 +1,7 @@
 /** An agent that gives a write up resets its connection, since TCP would deliver the write later. Nothing else does. */
 import { afterEach, describe, expect, setDefaultTimeout, spyOn, test } from "bun:test";
 import { must } from "../../src/lib/assert.ts";
+import { utf8ByteString } from "../../src/lib/bytes/byte-string.ts";
 import { clientPoolOptions, RpcPool } from "../../src/rpc/rpc-pool.ts";
 import { DirEntry, KVSRequest } from "../../src/wire/kv/structs.ts";
 import { kvsApply } from "../../src/wire/rpc/methods.ts";
@@ -134,7 +135,7 @@ test("a deposed leader forwards the write of an unknown sender, such as a server
   const life = must(cluster.client.life, "the client agent runs");
   const net = cluster.network.netOf({ address: "10.0.1.1", isOver: false, stalledUntilMs: 0 });
   const pool = new RpcPool({ net, clock: life.clock }, clientPoolOptions);
-  const DirEnt = DirEntry.make({ Key: "order", Value: new TextEncoder().encode("paid") });
+  const DirEnt = DirEntry.make({ Key: utf8ByteString("order"), Value: new TextEncoder().encode("paid") });
   const request = KVSRequest.make({ Datacenter: "dc1", Op: "set", DirEnt });
   const server = { name: leader.name, rpc: { host: leader.address, port: 8300 } };
   cluster.run(() => pool.call(server, { method: kvsApply, request }));

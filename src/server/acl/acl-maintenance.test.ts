@@ -62,8 +62,9 @@ test("many expired tokens are deleted in short commands, without a pause between
   const world = await AclWorld.open();
   const before = aclTokens.all(world.store).length;
   const Policies = [];
-  for (let at = 0; at < 30; at += 1)
+  for (let at = 0; at < 30; at += 1) {
     Policies.push({ ID: (await world.policy({ Name: `p${at}` })).ID, Name: "" });
+  }
   for (let at = 0; at < 200; at += 1) await world.token({ Policies, ExpirationTTL: minute });
   using propose = spyOn(world.context.consensus, "propose");
 
