@@ -1,4 +1,5 @@
 /** Intentions: which services may connect to which. */
+import { lowerName } from "../../domain/lower-name.ts";
 import { anyNamespace, foldNamespace } from "../../domain/namespaces.ts";
 import { listAt } from "../../lib/text/json-path.ts";
 import * as wireIntention from "../../wire/structs/intention.ts";
@@ -142,7 +143,7 @@ export async function findDecidingIntention(
   return {
     action: row.Action,
     description: row.Description,
-    isExact: row.SourceName === source && row.DestinationName === destination,
+    isExact: row.SourceName === source && lowerName(row.DestinationName) === lowerName(destination),
     hasRequestRules: row.Permissions.length > 0 || requiresJwt,
   };
 }

@@ -4,7 +4,15 @@ import { holdsSecret, isSecret } from "./secret-text.ts";
 test("recognizes the names of secrets", () => {
   const keys = ["db/password", "secrets/stripe", "app/apiKey", "db/pass", "app/jwt", "ssh_key", "token_prod"];
   const fields = ["DB_PASSWD", "db2Pass", "secretTTL", "client_assertion", "serviceaccountjwt", "PrivatePem"];
-  const plain = ["app/color", "proxy/bypass", "Passing", "JWTSupportedAlgs", "TokenLocality", "MaxTokenTTL"];
+  const plain = [
+    "app/color",
+    "proxy/bypass",
+    "Passing",
+    "JWTSupportedAlgs",
+    "TokenLocality",
+    "ClaimAssertions",
+    "MaxTokenTTL",
+  ];
   expect([...keys, ...fields, ...plain].filter(isSecret)).toEqual([...keys, ...fields]);
 });
 

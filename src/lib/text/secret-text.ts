@@ -6,8 +6,8 @@ const secretWords =
   /key|token|secret|passw|passphrase|credential|bearer|signature|private|assertion|serviceaccountjwt/iu;
 /** Short words count only as a whole name or at its end: `db_pass`, `DbPwd`, but not `Passing`. */
 const secretEndings = /(?:^|[\W_])(?:pass|pwd?|jwt|jwks|sig|auth|authentication|authorization|cookie)$/iu;
-/** Settings with a locality, a file name or a TTL. */
-const openSettings = /^(?:TokenLocality|IntroTokenFile|(?:ACL|Max)?TokenTTL)$/u;
+/** Settings with a locality, a file name, selectors or a TTL. */
+const openSettings = /^(?:TokenLocality|IntroTokenFile|ClaimAssertions|(?:ACL|Max)?TokenTTL)$/u;
 /** `http://user:password@host`; the password may hold an `@` itself. */
 const passwordInUrl = /(:\/\/[^/?#\s:@]*:)[^/?#\s]+@/gu;
 /** `https://token@host` */

@@ -92,6 +92,11 @@ test("prints Consul's status lines", async () => {
   expect(again.stdout).toBe(`${entryLine}Intention already exists for "in" -> "web"\n`);
 });
 
+test("keeps an intention that spells the service in another case", async () => {
+  const outcome = await expose(flags, { intentions: { in: { Action: "allow", DestinationName: "WEB" } } });
+  expect(outcome).toMatchObject({ exit: 0, intentions: [] });
+});
+
 test.each([
   [["-ingress-gateway=in", "-port=80"], /-service/u],
   [["-service=web", "-port=80"], /-ingress-gateway/u],

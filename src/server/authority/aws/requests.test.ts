@@ -175,6 +175,12 @@ test("a CA without a certificate has no signing certificate", async () => {
   expect(await rejection(aws.finish(provider.signingCertificate()))).toThrow("AccessDeniedException");
 });
 
+test("requests a root for at least one day, which is AWS's minimum", async () => {
+  const aws = new ScriptedCa();
+  await aws.open({ RootCertTTL: "12h", SkipValidate: true });
+  expect(aws.sent(issue)).toMatchObject([{ Validity: { Type: "DAYS", Value: 1 } }]);
+});
+
 test.each([
   { method: "sign", LeafCertTTL: "24h", name: "EndEntityCertificate", days: 1 },
   { method: "sign", LeafCertTTL: "71h", name: "EndEntityCertificate", days: 2 },

@@ -51,7 +51,7 @@ export function issueRequest(
     Csr: btoa(csr),
     SigningAlgorithm: signingAlgorithm(key),
     TemplateArn: `arn:${partitionOf(region).id}:acm-pca:::template/${template}/V1`,
-    Validity: { Type: "DAYS", Value: Math.floor(ttlMs / dayMs) },
+    Validity: { Type: "DAYS", Value: Math.max(1, Math.floor(ttlMs / dayMs)) },
     IdempotencyToken: uuid,
   };
 }
