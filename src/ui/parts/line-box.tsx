@@ -15,6 +15,11 @@ export interface BoxLine {
 /** Distance from the bottom that still counts as scrolled to the end. */
 const nearPx = 24;
 
+/** Only this module imports the style sheet, so that the two load as one file. */
+export function useLinesStyle(): void {
+  usePageStyle(linesStyle);
+}
+
 export function LineBox({
   label,
   lines,
@@ -22,7 +27,7 @@ export function LineBox({
   readonly label: string;
   readonly lines: readonly BoxLine[];
 }): JSX.Element {
-  usePageStyle(linesStyle);
+  useLinesStyle();
   const box = useRef<HTMLDivElement>(null);
   const isAtEnd = useRef(true);
   useLayoutEffect(() => {

@@ -1,8 +1,7 @@
 /** Unified diff of two texts. */
 import type { JSX } from "preact";
 import { diffLines } from "../model/kv/line-diff.ts";
-import { usePageStyle } from "./page-style.ts";
-import linesStyle from "../style/lines.css" with { type: "text" };
+import { useLinesStyle } from "./line-box.tsx";
 
 const contextLineCount = 2;
 
@@ -16,7 +15,7 @@ export function LineDifference({
   readonly before: string;
   readonly after: string;
 }): JSX.Element {
-  usePageStyle(linesStyle);
+  useLinesStyle();
 
   const lines = diffLines(before.split("\n"), after.split("\n")).flatMap(({ added, removed, value }) => {
     if (added || removed) {
