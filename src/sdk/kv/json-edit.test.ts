@@ -46,6 +46,64 @@ test("an old name that would override the new value is refused", async () => {
   expect(await refusal(update('{"old":1}', setN, renaming))).toContain("new value at $.n:");
 });
 
+type Roles = Record<string, unknown>;
+const lowerCase = (roles: Roles): Roles =>
+  Object.fromEntries(Object.entries(roles).map(([name, role]) => [name.toLowerCase(), role]));
+const migrate = ({ banned, ...value }: Roles): Roles => ({ ...value, eve: value["eve"] ?? banned });
+const withoutEve = (roles: Roles): Roles => (delete roles["eve"], roles);
+const inPart = (change: Convert) => (value: { part: never }) => ({ ...value, part: change(value.part) });
+
+test.each<[name: string, stored: string, parser: Convert, change: Convert]>([
+  ["renames a field", '{"n":1,"banned":true}', migrate, withoutEve],
+  ["renames a cleared field", '{"banned":true}', migrate, () => ({ eve: undefined })],
+  ["renames top-level keys", '{"Ada":1,"Eve":1}', lowerCase, withoutEve],
+  ["renames nested keys", '{"part":{"Ada":1,"Eve":1}}', converting(lowerCase), inPart(withoutEve)],
+  [
+    "renames keys in a list",
+    '[{"Eve":1}]',
+    (list: Roles[]) => list.map(lowerCase),
+    (list: Roles[]) => list.map(withoutEve),
+  ],
+  [
+    "moves a field",
+    '{"part":{},"banned":true}',
+    ({ banned }: Roles) => ({ part: { eve: banned } }),
+    inPart(withoutEve),
+  ],
+  [
+    "shows a field in one variant",
+    '{"n":1,"eve":1}',
+    (value: Roles) => (value["n"] === 1 ? { n: 1 } : value),
+    setN,
+  ],
+])("a field that comes back through a parser that %s is refused", async (...row) => {
+  const [, stored, parser, change] = row;
+  expect(await refusal(update(stored, change, (value) => parser(value as never)))).toBe(
+    `cannot update k: the parser adds to the new value from a field that it drops: ${remedy}`,
+  );
+});
+
+test("a renamed field that the change keeps is stored under both names", async () => {
+  type Shop = { db: { port: number }; n: number };
+  const parser = (value: unknown): unknown => ({ port: (value as Shop).db.port, n: (value as Shop).n });
+  const { text } = await update('{"db":{"port":1},"n":1}', () => ({ n: 2, port: 1 }), parser);
+  expect(text).toBe('{"n":2,"port":1,"db":{"port":1}}');
+});
+
+test("a change may omit defaults beside dropped fields", async () => {
+  const parser = (value: unknown): unknown => ({ retries: 3, ...(stripping(value) as object) });
+  const change = ({ db }: Roles): Roles => ({ db, n: 2 });
+  expect(await update('{"retries":5,"db":{"extra":1},"extra":2}', change, parser)).toEqual({
+    text: '{"db":{"extra":1},"n":2,"extra":2}',
+    value: { retries: 3, db: {}, n: 2 },
+  });
+});
+
+test("a default may vary if no field is dropped", async () => {
+  const parser = (value: unknown): unknown => ({ id: crypto.randomUUID(), ...(value as object) });
+  expect((await update(undefined, setN, parser)).text).toBe('{"n":2}');
+});
+
 test("defaults are stored, the change runs once, and the result is the parser's", async () => {
   const parser = { parse: (value: unknown) => ({ retries: 3, ...(stripping(value) as object) }) };
   const change = mock(setN);

@@ -1,6 +1,7 @@
 /** Updates a JSON document: stores the caller's result with the parts that it could not see, or refuses. */
-import { DroppedFields } from "./json-fields.ts";
+import { DroppedFields, hasSameJson, parserError } from "./json-fields.ts";
 import { parseExactly } from "./json-numbers.ts";
+import { intersect } from "./json-paths.ts";
 import { stringifyJson } from "./json-text.ts";
 import { orInvalid, type Edit, type Stored } from "./stored-value.ts";
 
@@ -34,7 +35,16 @@ export function editJson<T>(
     if (parse === undefined) return { value: changed, bytes };
 
     const value = orInvalid(`invalid new value of ${Key}`, () => parse(text));
-    orInvalid(refusal, () => new DroppedFields(JSON.parse(text), value).checkParser("new"));
+    orInvalid(refusal, () => {
+      const newFields = new DroppedFields(JSON.parse(text), value);
+      newFields.checkParser("new");
+      if (fields.isEmpty && newFields.isEmpty) return;
+      // The parser may add defaults, but no value from a dropped field: that would undo a deletion.
+      const known = intersect(changed, value);
+      if (hasSameJson(known, value)) return;
+      if (hasSameJson(parse(stringifyJson(known, exact.replacer)), value)) return;
+      throw parserError("adds to the new value from a field that it drops");
+    });
     return { value, bytes };
   };
   return { value: fields.value as T | undefined, finish };

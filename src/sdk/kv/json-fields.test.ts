@@ -100,6 +100,13 @@ test("elements keep their own fields if the parser returns one frozen object for
   expect((await update(twins, (users) => users, parser)).text).toBe(twins);
 });
 
+test("the time is linear if each element has a dropped field of its own", async () => {
+  const list = Array.from({ length: 30_000 }, (_, id) => ({ id, [`x${id}`]: 1 }));
+  const parser = (value: unknown): unknown => (value as typeof list).map(({ id }) => ({ id }));
+  const change = (value: object[]): object[] => [...value, { id: -1 }];
+  expect((await update(JSON.stringify(list), change, parser)).text).toBe(JSON.stringify(change(list)));
+}, 20_000);
+
 class Counter {
   n: number;
   constructor(value: unknown) {
@@ -134,6 +141,12 @@ test("an instance keeps its methods and its dropped fields", async () => {
 test("an instance with the stored JSON keeps its private state and its bound methods", async () => {
   expect((await increment('[{"n":1}]', PrivateCounter)).text).toBe('[{"n":2}]');
   expect((await increment('[{"n":1}]', BoundCounter)).text).toBe('[{"n":2}]');
+});
+
+test("an instance keeps its private state beside dropped top-level fields", async () => {
+  const change = (counter: Counter): Counter => (counter.increment(), counter);
+  const { text } = await update('{"n":1,"extra":"a"}', change, (value) => new PrivateCounter(value));
+  expect(text).toBe('{"n":2,"extra":"a"}');
 });
 
 test("an object with bound methods and dropped fields is refused", async () => {
