@@ -1,6 +1,7 @@
 /** `config sync` fails rather than leave access that the files do not grant, and names grants without effect. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { jwtMethod, noRules, readRule, World, type Files } from "./world.ts";
+import { rootCertificates } from "node:tls";
+import { jwtMethod, noRules, readRule, signedJwt, World, type Files, type Token } from "./world.ts";
 
 const world = new World();
 beforeAll(() => world.startAlone());
@@ -31,6 +32,11 @@ test("an unmapped claim fails the plan under a negation, and otherwise warns", a
       IAMEntityTags: ["team"],
     },
   });
+  await world.call("PUT acl/auth-method", {
+    Name: "aws-plain",
+    Type: "aws-iam",
+    Config: { BoundIAMPrincipalARNs: ["arn:aws:iam::123456789012:role/a"] },
+  });
   const outcome = async (method: string, selector: string): Promise<string> => {
     const rules = [rule("a", "", "service"), rule("b", selector, "service")];
     const { exit, text } = await world.sync(
@@ -51,9 +57,25 @@ test("an unmapped claim fails the plan under a negation, and otherwise warns", a
     ["claims", 'not (value.team == "a") and "team" in value and value is not empty', "passes"],
     ["aws", 'entity_tags.teem != "a"', "fails"],
     ["aws", 'entity_tags.team != "a" and "b" not in entity_name', "passes"],
+    ["aws", 'entity_path != "/contractors/"', "passes"],
+    ["aws-plain", 'entity_path != "/contractors/"', "fails"],
+    ["aws-plain", '"staff" in entity_path', "warns"],
   ] as const) {
     expect(await outcome(method, selector), selector).toBe(expected);
   }
+});
+
+test("an unchanged rule with an unmapped claim warns, also with a read-only token", async () => {
+  await addMethod("remapped");
+  const files = { "binding-rules/remapped.json": [rule("a", 'value.team != "c"', "service")] };
+  await world.apply(files, "remapped");
+  const { SecretID } = await world.tokenWith("acl-reader", 'acl = "read"');
+  const check = (): Promise<string> => world.apply(files, "remapped", `-check -kind=acl -token=${SecretID}`);
+  expect(await check()).not.toContain("Warning");
+
+  const Config = { ...jwtMethod.Config, ClaimMappings: { team: "group" } };
+  await world.call("PUT acl/auth-method/remapped", { ...jwtMethod, Name: "remapped", Config });
+  expect(await check()).toContain("Warning: binding-rules/remapped.json: the auth method maps no claim");
 });
 
 test("a selector of null is refused, and an absent one matches every login", async () => {
@@ -162,21 +184,103 @@ test("-prune fails while a rule names a deleted role, and passes once the rule g
   await world.apply(files("new"), "named", "-prune");
 });
 
-test("a rule of the default namespace holds a namespace's role only if its method logs in to others", async () => {
+const pruneAll = "-kind=acl -prune -allow-empty";
+
+test("-prune keeps a denial that a variable binds while a deleted role still reaches logins", async () => {
+  await addMethod("limits");
+  const kept = { "policies/reader.hcl": readRule };
+  const dropped = {
+    "policies/no-db.hcl": 'key "db" { policy = "deny" }',
+    "roles/everyone.json": { Policies: [{ Name: "reader" }] },
+    "roles/limit-ops.json": { Policies: [{ Name: "no-db" }] },
+  };
+  await world.apply({ ...kept, ...dropped }, "limits");
+  const naming = await addRule("limits", rule("everyone"));
+  await addRule("limits", rule("limit-${value.team}"));
+  expect(await world.sync(kept, "limits", "-prune")).toEqual(failure("0 to delete"));
+
+  const token = await world.call<Token>("POST acl/login", { AuthMethod: "limits", BearerToken: signedJwt() });
+  expect(await world.run(`kv get -token=${token.SecretID} db`)).toEqual(failure("Permission denied"));
+  await world.call(`DELETE acl/token/${token.AccessorID}`);
+  await world.call(`DELETE acl/binding-rule/${naming}`);
+  expect(await world.apply(kept, "limits", "-prune")).toContain("3 to delete");
+});
+
+test("-prune fails while a login can get a role that a namespace without tokens keeps", async () => {
+  const role = { Description: "a" };
+  await world.apply({ "roles/v-ops.json": role, "roles/w-ops.json": role }, "vendor");
+  await world.call("PUT namespace", { Name: "empty", ACLs: { RoleDefaults: [{ Name: "v-ops" }] } });
+  await addMethod("vendors");
+  await addRule("vendors", rule("w-${value.team}"));
+  // A kept role that reaches nobody holds up no other deletion.
+  expect(await world.apply({}, "vendor", pruneAll)).toMatch(
+    /^keep +acl-role v-ops .*\ndelete +acl-role w-ops/u,
+  );
+
+  const expectHeldBy = async (id: string, query = ""): Promise<void> => {
+    expect(await world.sync({}, "vendor", pruneAll)).toEqual(
+      failure(`v-ops: the binding rule ${id} holds it`),
+    );
+    expect((await world.sync({}, "vendor", `${pruneAll} -check`)).exit).toBe(2);
+    await world.call(`DELETE acl/binding-rule/${id}${query}`);
+    await world.apply({}, "vendor", `${pruneAll} -check`);
+  };
+  await expectHeldBy(await addRule("vendors", rule("v-${value.team}")));
+
+  const service = rule("a", "", "service");
+  await addMethod("entering", { NamespaceRules: [{ BindNamespace: "empty" }] });
+  await expectHeldBy(await addRule("entering", service));
+
+  await world.call("PUT acl/auth-method?ns=empty", jwtMethod);
+  const body = { AuthMethod: jwtMethod.Name, ...service };
+  await expectHeldBy(
+    (await world.call<{ ID: string }>("PUT acl/binding-rule?ns=empty", body)).ID,
+    "?ns=empty",
+  );
+
+  // The plan's own rules count as it leaves them.
+  const files = (...rules: readonly object[]): Files => ({ "binding-rules/entering.json": rules });
+  await world.apply(files(service), "vendor");
+  expect(await world.sync(files(service), "vendor", "-prune")).toEqual(failure("holds it"));
+  await world.apply(files(), "vendor", "-prune -allow-empty");
+});
+
+test("a rule of the default namespace holds a namespace's role only if its method can log in there", async () => {
   await world.call("PUT namespace", { Name: "tenant" });
-  await addMethod("inward");
-  await addMethod("outward", { NamespaceRules: [{ BindNamespace: "tenant" }] });
-  for (const name of ["inward", "outward"]) await addRule(name, rule(name));
-  const flags = "-namespace=tenant -kind=acl -prune -allow-empty";
+  const binding = (BindNamespace: string): object => ({ NamespaceRules: [{ BindNamespace }] });
+  const kubernetes = (more: object): object => ({
+    Type: "kubernetes",
+    Config: { Host: world.url, CACert: rootCertificates[0], ServiceAccountJWT: signedJwt(), ...more },
+  });
+  const prefixed = { MapNamespaces: true, ConsulNamespacePrefix: "k-" };
+  const methods = {
+    "in-exact": binding("Tenant"),
+    "in-mapped": kubernetes({ MapNamespaces: true }),
+    "in-overridden": kubernetes({ ...prefixed, ConsulNamespaceOverrides: { a: "tenant" } }),
+    "in-variable": binding("ten${value.team}"),
+    "out-exact": binding("other"),
+    "out-plain": {},
+    "out-prefixed": kubernetes(prefixed),
+    "out-unmapped": kubernetes({}),
+    "out-variable": binding("x-${value.team}"),
+  };
+  for (const [name, method] of Object.entries(methods)) {
+    await addMethod(name, method);
+    await addRule(name, rule(name));
+  }
+
+  const names = Object.keys(methods);
+  const flags = `-namespace=tenant ${pruneAll}`;
   await world.apply(
-    { "roles/inward.json": { Description: "a" }, "roles/outward.json": { Description: "a" } },
+    Object.fromEntries(names.map((name) => [`roles/${name}.json`, { Description: "a" }])),
     "t",
     flags,
   );
-  expect(await world.sync({}, "t", flags)).toEqual({
-    exit: 1,
-    text: expect.stringMatching(/^delete {2}acl-role inward\nkeep {4}acl-role outward \(the binding rule/u),
-  });
+  const { exit, text } = await world.sync({}, "t", flags);
+  expect<unknown>([exit, text.match(/(?<=^keep +acl-role )\S+/gmu)]).toEqual([
+    1,
+    names.filter((name) => name.startsWith("in-")),
+  ]);
 });
 
 test("-hidden skips the .gitkeep of an export, and -strict still checks its folder", async () => {

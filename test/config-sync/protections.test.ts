@@ -124,6 +124,7 @@ test("-prune keeps what a token, role, binding rule, namespace or gateway may us
     "acl-policy of-token",
     "acl-role bound",
     "acl-role kept",
+    "acl-role t-a-x",
   ]);
   expect(actions(pruned.text)).toEqual([
     "delete acl-policy free",
@@ -138,7 +139,7 @@ test("-prune keeps what a token, role, binding rule, namespace or gateway may us
     "keep acl-role kept (the token ID uses it)",
     "keep acl-role ns-role (the namespace team uses it)",
     "delete acl-role pruned",
-    "delete acl-role t-a-x",
+    "keep acl-role t-a-x (the binding rule ID can match it, so it waits for the other deletions)",
     "delete acl-role t-a-y",
     "keep file-system-certificate cert (the api-gateway edge uses it)",
   ]);

@@ -25,10 +25,13 @@ function claimsIn(expression: Expression, isNegated: boolean): readonly ClaimTes
   if ("parts" in expression) return expression.parts.flatMap((part) => claimsIn(part, isNegated));
   if ("part" in expression) return claimsIn(expression.part, true);
   const { selector, operator, negated, value } = expression;
+  const test = { isNegated: isNegated || negated || operator === "empty" };
+  // Without `EnableIAMEntityDetails`, it is always empty.
+  if (selector[0] === "entity_path") return [{ ...test, claim: "entity_path" }];
   // `team in value` tests for the claim itself.
   const [map = "", name = operator === "in" ? value : undefined] = selector;
   if (name === undefined || !["value", "list", "entity_tags"].includes(map)) return [];
-  return [{ claim: `${map}.${name}`, isNegated: isNegated || negated || operator === "empty" }];
+  return [{ ...test, claim: `${map}.${name}` }];
 }
 
 /** Throws `FilterError`. */
@@ -48,6 +51,16 @@ export function mappedClaimsOf(method: AclAuthMethod): ReadonlySet<string> | und
     ...Object.values(ClaimMappings).map((name) => `value.${name}`),
     ...Object.values(ListClaimMappings).map((name) => `list.${name}`),
   ]);
+}
+
+/** Returns the names, which may have variables, of the namespaces that a method can select. Throws `LoginError`. */
+export function namespaceTemplatesOf(method: AclAuthMethod): readonly string[] {
+  if (method.Type === "kubernetes" && read(method, { MapNamespaces: "flag" }).MapNamespaces) {
+    const mapping = read(method, { ConsulNamespacePrefix: "text", ConsulNamespaceOverrides: "map" });
+    const prefixed = `${mapping.ConsulNamespacePrefix}\${serviceaccount.namespace}`;
+    return [prefixed, ...Object.values(mapping.ConsulNamespaceOverrides)];
+  }
+  return (method.NamespaceRules ?? []).map(({ BindNamespace }) => BindNamespace);
 }
 
 /** Returns `undefined` for an unknown type. Throws `LoginError` for an invalid `Config`. */

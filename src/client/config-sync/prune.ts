@@ -1,4 +1,6 @@
 /** Keeps what something may still use. Servers would delete a policy or role, and silently drop the links to it. */
+// arch-ignore: an auth method's `Config` must be read as the servers read it, and this module is pure
+import { namespaceTemplatesOf } from "../../acl/login/binding-schema.ts";
 import { anyNamespace, defaultNamespace, foldNamespace, namespaceOf } from "../../domain/namespaces.ts";
 import { listAt, textAt } from "../../lib/text/json-path.ts";
 import type { AclBindingRule, AclLink, AclToken } from "../../wire/structs/acl.ts";
@@ -73,33 +75,48 @@ export interface AclUsers {
   readonly unselected?: ReadonlyMap<string, SyncObject> | undefined;
 }
 
-/** Keeps the policies and roles that have users. */
+/**
+ * Keeps the policies and roles that have users. A bind name with a variable holds every match that stays, and its
+ * matches are deleted only if nothing is held: one of them may deny what a held object grants to the same login.
+ */
 export function protectGrants(
   planned: readonly PlanStep[],
   state: ClusterState,
   { links, rules, doubt, unselected }: AclUsers,
 ): readonly PlanStep[] {
-  const bindings = new Bindings(rules);
-  const useOf = (step: PlanStep, indirect?: Use): Use | undefined => {
-    // A rule with a variable binds whatever exists, so only the deletion revokes the object.
-    const rule = bindings.naming(keyOf(step));
-    const bound = rule === undefined ? undefined : { reason: `${rule} names it`, holder: rule };
-    const uses = [links.get(step.live?.id.toLowerCase() ?? ""), bound, indirect].filter(
-      (use) => use !== undefined,
-    );
-    return (
-      uses.find(({ holder }) => holder !== undefined) ??
-      uses[0] ??
-      (doubt === undefined ? undefined : { reason: doubt })
+  const bindings = new Templates(
+    rules.map((rule) => [`acl-${rule.BindType} ${rule.BindName}`, labelOf(rule)]),
+  );
+  const keepUsed = (keepsMatches: boolean): readonly PlanStep[] => {
+    const useOf = (step: PlanStep, indirect?: Use): Use | undefined => {
+      const [naming, matching] = [bindings.naming(keyOf(step)), bindings.matching(keyOf(step))];
+      const uses: readonly Use[] = [
+        links.get(step.live?.id.toLowerCase() ?? "") ?? [],
+        naming === undefined ? [] : { reason: `${naming} names it`, holder: naming },
+        indirect ?? [],
+        doubt === undefined ? [] : { reason: doubt },
+        keepsMatches && matching !== undefined
+          ? { reason: `${matching} can match it, so it waits for the other deletions` }
+          : [],
+      ].flat();
+      const use = uses.find(({ holder }) => holder !== undefined) ?? uses[0];
+      return use && { ...use, holder: use.holder ?? matching };
+    };
+
+    // A role that is kept keeps its policies too.
+    const steps = protect(planned, (step) => (step.kind === roleKind ? useOf(step) : undefined));
+    const ofRoles = roleUsers(steps, state, { links, bindings, unselected });
+    return protect(steps, (step) =>
+      step.kind === policyKind ? useOf(step, ofRoles.get(keyOf(step))) : undefined,
     );
   };
 
-  // A role that is kept keeps its policies too.
-  const steps = protect(planned, (step) => (step.kind === roleKind ? useOf(step) : undefined));
-  const ofRoles = roleUsers(steps, state, { links, bindings, unselected });
-  return protect(steps, (step) =>
-    step.kind === policyKind ? useOf(step, ofRoles.get(keyOf(step))) : undefined,
-  );
+  const steps = keepUsed(false);
+  return steps.some(({ holder }) => holder !== undefined) ? keepUsed(true) : steps;
+}
+
+function labelOf({ ID, AuthMethod, place = "" }: LocatedRule): string {
+  return `the binding rule ${ID || `of ${AuthMethod}`}${place}`;
 }
 
 /** Returns `undefined` if ACLs hide the list, or the servers cannot get it from another datacenter. */
@@ -128,51 +145,88 @@ async function readAclUsers(
   };
   const doubts: string[] = [];
 
-  addTokens(await readTokens(client), "");
-  const rules: (readonly LocatedRule[])[] = [plannedRules(await readBindingRules(client), steps, namespace)];
-  const inherit = (query: Elsewhere): Promise<readonly AclBindingRule[] | undefined> =>
-    namespace === ""
-      ? Promise.resolve([])
-      : unlessHidden(readInheritedRules(client, { ...query, ns: defaultNamespace }));
-  const inherited = await inherit({});
-  if (inherited === undefined) {
-    doubts.push("the token cannot read the binding rules of the default namespace");
-  }
-  rules.push(inherited ?? []);
-
-  for (const dc of topology.datacenters.filter((name) => name !== topology.datacenter)) {
-    const tokens = await unlessHidden(readTokens(client, { dc }));
-    const lists = tokens && [await unlessHidden(readBindingRules(client, { dc })), await inherit({ dc })];
-    if (lists?.includes(undefined) !== false) doubts.push(`local tokens in ${dc} may use it`);
-    addTokens(tokens ?? [], ` in ${dc}`);
-    rules.push((lists ?? []).flatMap((list) => list ?? []).map((rule) => ({ ...rule, place: ` in ${dc}` })));
-  }
-
   // The defaults of all namespaces are in the default one.
   const namespaces = namespace === "" ? await readNamespaceRows(client) : [];
-  if (namespaces === undefined) doubts.push("the token cannot read all namespaces");
   const sharing = (namespaces ?? []).filter(
     ({ ACLs }) => ACLs?.PolicyDefaults?.length || ACLs?.RoleDefaults?.length,
   );
-  const members = sharing.length > 0 ? await unlessHidden(readTokens(client, { ns: anyNamespace })) : [];
-  const samples = new Map(members?.map((token) => [namespaceOf(token), token.AccessorID]));
-  for (const { Name, ACLs } of sharing) {
-    const sample = samples.get(foldNamespace(Name));
-    const use = { reason: `the namespace ${Name} uses it`, holder: sample && `the token ${sample}` };
-    add(use, ACLs?.PolicyDefaults, ACLs?.RoleDefaults);
+  const hasOthers = sharing.some(({ Name }) => foldNamespace(Name) !== "");
+
+  addTokens(await readTokens(client), "");
+  const own = plannedRules(await readBindingRules(client), steps, namespace);
+  const local = await readLogins(client, {}, { namespace, own, hasOthers });
+  if (!local.isComplete) doubts.push("the token cannot read the binding rules of the default namespace");
+  const logins = [local];
+
+  for (const dc of topology.datacenters.filter((name) => name !== topology.datacenter)) {
+    const tokens = await unlessHidden(readTokens(client, { dc }));
+    const stored = tokens && (await unlessHidden(readBindingRules(client, { dc })));
+    const remote = stored && (await readLogins(client, { dc }, { namespace, own: stored, hasOthers }));
+    if (remote?.isComplete !== true) doubts.push(`local tokens in ${dc} may use it`);
+    addTokens(tokens ?? [], ` in ${dc}`);
+    if (remote !== undefined) logins.push(remote);
   }
-  return { links, rules: rules.flat(), doubt: doubts[0], unselected };
+  const rulesFor = (name: string): readonly LocatedRule[] => logins.flatMap((one) => one.rulesFor(name));
+
+  if (namespaces === undefined) doubts.push("the token cannot read all namespaces");
+  const members = sharing.length > 0 ? await unlessHidden(readTokens(client, { ns: anyNamespace })) : [];
+  const samples = new Map(members?.map((token) => [namespaceOf(token), `the token ${token.AccessorID}`]));
+  for (const { Name, ACLs } of sharing) {
+    const [rule] = rulesFor(foldNamespace(Name));
+    const holder = samples.get(foldNamespace(Name)) ?? (rule && labelOf(rule));
+    add({ reason: `the namespace ${Name} uses it`, holder }, ACLs?.PolicyDefaults, ACLs?.RoleDefaults);
+  }
+  return { links, rules: rulesFor(namespace), doubt: doubts[0], unselected };
 }
 
-/** Reads the rules of the default namespace's auth methods that can log in to other namespaces. */
-async function readInheritedRules(client: HttpClient, query: Elsewhere): Promise<readonly AclBindingRule[]> {
-  const lists: (readonly AclBindingRule[])[] = [];
-  for (const [name, rules] of Map.groupBy(await readBindingRules(client, query), (rule) => rule.AuthMethod)) {
-    const method = await readAuthMethod(client, name, query);
-    // A Kubernetes method can also map namespaces in its `Config`.
-    if (method?.NamespaceRules?.length || method?.Type === "kubernetes") lists.push(rules);
-  }
-  return lists.flat();
+/** The binding rules of one datacenter. */
+interface Logins {
+  /** Unset if the rules or auth methods of the default namespace are hidden from the run of another one. */
+  readonly isComplete: boolean;
+  /** Returns the rules of the auth methods that can log in to a namespace. */
+  rulesFor(namespace: string): readonly LocatedRule[];
+}
+
+interface LoginScope {
+  readonly namespace: string;
+  /** The rules of the run's namespace. */
+  readonly own: readonly AclBindingRule[];
+  /** Set if a run in the default namespace also asks about others. */
+  readonly hasOthers: boolean;
+}
+
+async function readLogins(
+  client: HttpClient,
+  query: Elsewhere,
+  { namespace, own, hasOthers }: LoginScope,
+): Promise<Logins> {
+  const all = hasOthers ? await unlessHidden(readBindingRules(client, { ...query, ns: anyNamespace })) : [];
+  const byNamespace = new Map<string, readonly AclBindingRule[]>(Map.groupBy(all ?? [], namespaceOf));
+  byNamespace.set(namespace, own);
+
+  // Only the auth methods of the default namespace can log in to others.
+  const outward: { readonly targets: Templates; readonly rules: readonly AclBindingRule[] }[] = [];
+  const readOutward = async (): Promise<true> => {
+    const inDefault = { ...query, ns: defaultNamespace };
+    const listed = byNamespace.get("") ?? (await readBindingRules(client, inDefault));
+    for (const [name, rules] of Map.groupBy(listed, ({ AuthMethod }) => AuthMethod)) {
+      const method = await readAuthMethod(client, name, inDefault);
+      const templates = method === undefined ? [] : namespaceTemplatesOf(method);
+      outward.push({ targets: new Templates(templates.map((template) => [template, name])), rules });
+    }
+    return true;
+  };
+  const isRead = (namespace !== "" || hasOthers) && (await unlessHidden(readOutward())) === true;
+
+  const place = query.dc === undefined ? "" : ` in ${query.dc}`;
+  return {
+    isComplete: isRead || namespace === "",
+    rulesFor: (name) =>
+      [
+        ...(byNamespace.get(name) ?? []),
+        ...outward.flatMap(({ targets, rules }) => (targets.matching(name) === undefined ? [] : rules)),
+      ].map((rule) => ({ ...rule, place })),
+  };
 }
 
 function plannedRules(
@@ -192,16 +246,15 @@ function plannedRules(
   ];
 }
 
-/** Describes the binding rule for a policy or role, which it takes by `keyOf`. */
-class Bindings {
+/** Finds the label of a template, such as `t-${value.team}`, that can give a lowercase name. */
+class Templates {
   readonly #exact = new Map<string, string>();
   /** A variable can have any value, so only the text before the first and after the last counts. */
   readonly #byPrefixAndSuffix = new Map<string, Map<string, string>>();
 
-  constructor(rules: readonly LocatedRule[]) {
-    for (const { ID, AuthMethod, BindType, BindName, place = "" } of rules) {
-      const pattern = `acl-${BindType} ${BindName.toLowerCase()}`;
-      const label = `the binding rule ${ID || `of ${AuthMethod}`}${place}`;
+  constructor(labelled: readonly (readonly [template: string, label: string])[]) {
+    for (const [template, label] of labelled) {
+      const pattern = template.toLowerCase();
       const variableAt = pattern.indexOf("${");
       if (variableAt < 0) {
         this.#exact.set(pattern, label);
@@ -220,16 +273,16 @@ class Bindings {
     return this.#exact.get(key);
   }
 
-  /** Also finds a rule whose variables can give the name. */
+  /** Also finds a template whose variables can give the name. */
   matching(key: string): string | undefined {
-    let rule = this.naming(key);
+    let label = this.naming(key);
     for (let length = 0; length <= key.length && this.#byPrefixAndSuffix.size > 0; length += 1) {
       const bySuffix = this.#byPrefixAndSuffix.get(key.slice(0, length));
       for (let start = 0; bySuffix !== undefined && start <= key.length; start += 1) {
-        rule ??= bySuffix.get(key.slice(start));
+        label ??= bySuffix.get(key.slice(start));
       }
     }
-    return rule;
+    return label;
   }
 }
 
@@ -239,7 +292,7 @@ const policyKey = (name: string): string => keyOf({ kind: policyKind, name });
 function roleUsers(
   steps: readonly PlanStep[],
   { objects }: ClusterState,
-  { links, bindings, unselected }: Pick<AclUsers, "links" | "unselected"> & { readonly bindings: Bindings },
+  { links, bindings, unselected }: Pick<AclUsers, "links" | "unselected"> & { readonly bindings: Templates },
 ): ReadonlyMap<string, Use> {
   const roles = new Map(
     [...objects].filter(([, { kind }]) => kind === roleKind).map(([key, role]) => [key, policyNamesOf(role)]),

@@ -10,6 +10,7 @@ import {
   type SyncObject,
 } from "../../../client/config-sync/objects.ts";
 import { isChange, type PlanStep } from "../../../client/config-sync/plan.ts";
+import { ProconsulError, unlessThrown } from "../../../lib/errors.ts";
 import { listAt, textAt } from "../../../lib/text/json-path.ts";
 import type { Plan, SyncRun } from "./plan.ts";
 import { checkEach } from "./source.ts";
@@ -23,7 +24,8 @@ interface Mistake {
 }
 
 function unmappedClaims(object: SyncObject, mapped: ReadonlySet<string> | undefined): readonly Mistake[] {
-  return claimsOfSelector(textAt(object.body, "Selector"))
+  // An unchanged rule is not validated, and another program may have stored it.
+  return (unlessThrown(ProconsulError, () => claimsOfSelector(textAt(object.body, "Selector"))) ?? [])
     .filter(({ claim }) => mapped?.has(claim) === false)
     .map(({ claim, isNegated }) => ({
       object,
@@ -116,15 +118,22 @@ export async function checkAclMistakes(plan: Plan, run: SyncRun): Promise<readon
   const mistakes = written
     .filter(({ kind }) => isPolicyOrRole(kind))
     .flatMap((object) => voidGrants(object, run).map((problem): Mistake => ({ object, problem })));
-  for (const [name, rules] of Map.groupBy(
-    written.filter(({ kind }) => kind === ruleKind),
-    methodOf,
-  )) {
+  const isWritten = new Set(written);
+  const filedRules = plan.steps.flatMap(({ kind, wanted }) => (kind === ruleKind ? (wanted ?? []) : []));
+  for (const [name, rules] of Map.groupBy(filedRules, methodOf)) {
     const method = await readAuthMethod(run.client, name);
     const mapped = method && mappedClaimsOf(method);
     for (const object of rules) {
-      mistakes.push(...unmappedClaims(object, mapped));
-      for (const problem of absentTarget(object, plan, run)) mistakes.push({ object, problem });
+      const unmapped = unmappedClaims(object, mapped);
+      if (isWritten.has(object)) {
+        mistakes.push(
+          ...unmapped,
+          ...absentTarget(object, plan, run).map((problem) => ({ object, problem })),
+        );
+      } else {
+        // Failing would not revoke the stored rule, and would hold up all other changes.
+        mistakes.push(...unmapped.map(({ problem }) => ({ object, problem })));
+      }
     }
   }
 
