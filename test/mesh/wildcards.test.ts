@@ -58,14 +58,17 @@ test("the agent reports an entry that cannot be decoded", async () => {
   expect((await write({ ...fromWeb("a", health), Typo: 1 })).text).toContain('invalid config key "Typo"');
 });
 
-test("an intention is written under default deny, and by a token that cannot read the default", async () => {
+test("an intention is written under default deny, and with a warning by a token that cannot read the default", async () => {
   const rules = 'service "b" { policy = "read" intentions = "write" }';
   const [blind, seeing] = [
     await world.tokenWith("blind", rules),
     await world.tokenWith("seeing", `${rules} agent_prefix "" { policy = "read" }`),
   ];
   expect((await write(fromWeb("b", health), seeing.SecretID)).exit).toBe(1);
-  expect(await write(fromWeb("b", health), blind.SecretID)).toMatchObject(written("service-intentions/b"));
+  expect(await write(fromWeb("b", health), blind.SecretID)).toEqual({
+    exit: 0,
+    text: expect.stringMatching(/Warning: web => b .*agent:read/u),
+  });
   expect(await write(fromWeb("b", health), rootToken, denyingUrl)).toMatchObject(
     written("service-intentions/b"),
   );

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { runFake, type FakeWorld } from "../testing/fake-host.ts";
+import { runFake, type FakeReply, type FakeWorld } from "../testing/fake-host.ts";
 
 test("an entry in HCL is written, and read without its hash", async () => {
   const sent: string[] = [];
@@ -27,6 +27,7 @@ test.each([
   [["-cas"], "/v1/config?cas=0"],
   [["-modify-index=0"], "/v1/config?cas=0"],
   [["-modify-index=7"], "/v1/config?cas=7"],
+  [["-cas=false", "-modify-index=7"], "/v1/config"],
 ])("config write with %j sends PUT %s", async (flags, target) => {
   const stdin = 'kind = "mesh"';
   const { sent } = await runFake(["config", "write", ...flags, "-"], {
@@ -50,6 +51,36 @@ test("config write names at most 20 services that a wildcard covers, and none of
   expect(stderr).toMatch(/calls: s1, .*, s20 and 2 more\./u);
 });
 
+const withPolicy = (policy: string): FakeReply => ({
+  body: '{"DebugConfig": {"ACLsEnabled": false}}',
+  headers: { "x-consul-default-acl-policy": policy },
+});
+
+function writeIntention(wildcard: string, self: FakeReply): ReturnType<typeof runFake> {
+  const web = { Name: "web", Permissions: [{ Action: "allow", HTTP: { PathExact: "/health" } }] };
+  const Sources = [web, { Name: "*", Action: wildcard }];
+  return runFake(["config", "write", "-"], {
+    stdin: JSON.stringify({ Kind: "service-intentions", Name: "db", Sources }),
+    respond: ({ method, target }) =>
+      target === "/v1/agent/self" ? self : { body: method === "PUT" ? "true" : "{}" },
+  });
+}
+
+test.each<[FakeReply, number, RegExp]>([
+  [withPolicy("allow"), 1, /^Error.* overrides .*\}\n$/u],
+  [withPolicy("deny"), 0, /^$/u],
+  [{ status: 403 }, 0, /^Warning.* overrides .*agent:read\n$/u],
+  [{ body: "{}" }, 0, /^Warning.* overrides /u],
+])("if the agent describes itself with %j, overriding a denial exits with %d", async (self, exit, text) => {
+  expect(await writeIntention("deny", self)).toMatchObject({ exit, stderr: expect.stringMatching(text) });
+});
+
+test("config write reads the default policy only if a denial is overridden", async () => {
+  const { exit, stderr, sent } = await writeIntention("allow", { status: 403 });
+  expect([exit, stderr]).toEqual([0, ""]);
+  expect(sent.map(({ target }) => target)).not.toContain("/v1/agent/self");
+});
+
 test.each([
   ["Connect must be enabled in order to use this endpoint", false],
   ["No cluster leader", true],
@@ -58,8 +89,7 @@ test.each([
   async (body, isReported) => {
     const { exit, stderr } = await runFake(["operator", "security"], {
       respond: ({ target }) => {
-        if (target === "/v1/agent/self")
-          return { body: "{}", headers: { "x-consul-default-acl-policy": "allow" } };
+        if (target === "/v1/agent/self") return withPolicy("allow");
         return target.startsWith("/v1/connect/") ? { status: 500, body } : { body: "[]" };
       },
     });
@@ -70,6 +100,10 @@ test.each([
 test.each([
   [["config", "delete", "-kind=a"], "Must specify the -name parameter\n"],
   [["config", "delete", "-filename=a", "-kind=b"], "filename can't be used with kind or name\n"],
+  [
+    ["config", "delete", "-kind=a", "-name=b", "-modify-index=0"],
+    "Must specify a -modify-index greater than 0 with -cas\n",
+  ],
   [["config", "list"], "Must specify the -kind parameter\n"],
 ])("%j reports the missing argument", async (argv, stderr) => {
   expect(await runFake(argv)).toMatchObject({ exit: 1, stderr });

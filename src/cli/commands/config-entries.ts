@@ -33,6 +33,9 @@ const casFlags = {
   "modify-index": intFlag("Expected ModifyIndex of the entry. Implies -cas."),
 };
 
+const isCasWanted = ({ flags, isGiven }: CommandContext<typeof casFlags>): boolean =>
+  isGiven("cas") ? flags.cas : isGiven("modify-index");
+
 function needKind(kind: string): void {
   if (kind === "") throw new CommandFailure("Must specify the -kind parameter");
 }
@@ -160,10 +163,9 @@ JSON may have trailing commas.`,
     const fatal = problems.filter(({ isFatal }) => isFatal).map(({ text }) => failure(escapeInline(text)));
     if (fatal.length > 0) throw new CommandFailure(fatal.join("\n"));
 
-    const isCas = flags.cas || context.isGiven("modify-index");
     const marked = await orFail(withStoredOwner(client, entry), failure);
     const isWritten = await orFail(
-      writeEntry(client, marked.entry, isCas ? flags["modify-index"] : undefined),
+      writeEntry(client, marked.entry, isCasWanted(context) ? flags["modify-index"] : undefined),
       failure,
     );
     if (!isWritten) throw new CommandFailure(`Config entry not updated: ${shown(entryKey)}`);
@@ -233,7 +235,7 @@ export const configDeleteCommand = defineCommand({
       throw new CommandFailure("Must specify the -kind or -filename parameter");
     }
     if (!isFile) requireEntryKey(flags);
-    if (flags.cas && flags["modify-index"] === 0) {
+    if (isCasWanted(context) && flags["modify-index"] === 0) {
       throw new CommandFailure("Must specify a -modify-index greater than 0 with -cas");
     }
     const index = flags["modify-index"] === 0 ? undefined : flags["modify-index"];

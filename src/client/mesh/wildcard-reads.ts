@@ -38,11 +38,14 @@ export async function readWildcardIntentions(
   return Object.values(await call(client, "GET /v1/connect/intentions/match", given)).flat();
 }
 
-/** Reports whether the agent's proxies allow a request that no intention decides. Needs `agent:read`. */
-export async function allowsByDefault(client: HttpClient): Promise<boolean> {
+/**
+ * Reports whether the agent's Envoy proxies allow a request that no intention decides; `undefined` if the reply lacks
+ * the policy. They follow the default ACL policy even while ACLs are disabled. Needs `agent:read`.
+ */
+export async function allowsByDefault(client: HttpClient): Promise<boolean | undefined> {
   const { value } = await readWithHeaders(client, apiRoute("GET /v1/agent/self"), {
     to: (self, reply) =>
       textAt(self, "DebugConfig", "DefaultIntentionPolicy") || reply.header("x-consul-default-acl-policy"),
   });
-  return value === "allow";
+  return value === undefined ? undefined : value === "allow";
 }

@@ -59,9 +59,37 @@ test("only the next intention in precedence counts", () => {
   }
 });
 
-test("an exception to a denied path is no lifted denial", () => {
-  const admin = (Action: string): JsonObject => ({ Action, HTTP: { PathPrefix: "/admin" } });
-  expect(findings([], to("db", l7("web", admin("allow")), l7("*", admin("deny"))))).toEqual([]);
+const admin = (Action: string): JsonObject => ({ Action, HTTP: { PathPrefix: "/admin" } });
+
+test.each<[JsonObject[], JsonObject[], boolean]>([
+  [[admin("deny")], [health], true],
+  [[admin("deny"), { ...rest, Action: "allow" }], [health], true],
+  [[admin("deny")], [{ ...admin("allow"), JWT: { Providers: [{ Name: "okta" }] } }], true],
+  [[admin("deny")], [admin("allow")], false],
+  [[admin("deny")], [admin("deny"), health], false],
+  [[admin("deny")], [health, rest], false],
+  [[admin("allow")], [health], false],
+])("overriding the permissions %j with %j lifts the denial of a path: %p", (wide, own, isLifted) => {
+  expect(findings([], to("db", l7("web", ...own), l7("*", ...wide)))).toEqual(
+    isLifted ? ["web => db over * => db, change 0"] : [],
+  );
+});
+
+test("the work grows with the sum of destinations and wildcard sources, not with their product", () => {
+  const names = Array.from({ length: 100 }, (_, at) => `s${at}`);
+  const { entry } = to("*", ...names.map(deny));
+  let reads = 0;
+  const stored = (entry.Kind === "service-intentions" ? intentionsOf(entry) : []).map((one) => ({
+    ...one,
+    get SourceName(): string {
+      reads += 1;
+      return one.SourceName;
+    },
+  }));
+
+  const changes = names.map((name) => to(name, l7("s0", health)));
+  expect(liftedDenials(stored, changes)).toHaveLength(names.length);
+  expect(reads).toBeLessThan(names.length * 10);
 });
 
 test("a wildcard source lifts the denial of a named one, unless the destination repeats it", () => {

@@ -16,7 +16,7 @@ export interface LiftedDenial {
   readonly fact: string;
   /** The change that writes the L7 intention, or else the denial. */
   readonly change: EntryChange | undefined;
-  /** The change writes permissions that only allow, and so restrict nothing. */
+  /** The change writes permissions that only allow, and so restrict nothing, over a denial of all remaining requests. */
   readonly isIneffective: boolean;
 }
 
@@ -34,21 +34,29 @@ export function liftedDenials(stored: readonly Intention[], changes: readonly En
     for (const one of written) changeOf.set(one, change);
   }
 
+  const bySource = new Map(
+    lists.entries().map(([name, list]) => [name, new Map(list.map((one) => [sourceKey(one), one]))] as const),
+  );
   const found = new Map<Intention, LiftedDenial>();
   for (const [destination, own] of lists) {
     if (!own.some(hasPermissions)) continue;
-    const layers = patternsOf(destination).map((name) => lists.get(name) ?? []);
-    const indexes = layers.map((layer) => new Map(layer.map((one) => [sourceKey(one), one])));
+    const layers = patternsOf(destination);
     // A wildcard source also overrides the denial of a named source at a wildcard destination.
-    for (const caller of layers.flat()) {
+    const hasWildcard = own.some((one) => one.SourceName === "*" && hasPermissions(one));
+    for (const caller of hasWildcard ? layers.flatMap((name) => lists.get(name) ?? []) : own) {
       const keys = patternsOf(sourceName(caller)).map((name) => sourceKey(caller, name));
-      const [first, next] = indexes.flatMap((index) => keys.flatMap((key) => index.get(key) ?? []));
-      if (!first || !next || finalAction(first) !== undefined || finalAction(next) !== "deny") continue;
+      const [first, next] = layers.flatMap((name) =>
+        keys.flatMap((key) => bySource.get(name)?.get(key) ?? []),
+      );
+      if (!first || !next || !liftsDenial(first, next) || found.get(first)?.isIneffective) continue;
       const change = changeOf.get(first) ?? changeOf.get(next) ?? found.get(first)?.change;
       found.set(first, {
         fact: `${nameOf(first)} overrides the denial ${nameOf(next)}, so the default policy allows every request that its permissions do not match`,
         change,
-        isIneffective: changeOf.has(first) && (first.Permissions ?? []).every(isPlainAllow),
+        isIneffective:
+          changeOf.has(first) &&
+          finalAction(next) === "deny" &&
+          (first.Permissions ?? []).every(isPlainAllow),
       });
     }
   }
@@ -61,6 +69,19 @@ const sourceKey = (one: Intention, name = sourceName(one)): string =>
 const nameOf = (one: Intention): string =>
   `${one.SourcePeer && `peer:${one.SourcePeer}/`}${sourceName(one)} => ${destinationOf(one)}`;
 
+/** May err towards true: a denying permission of `next` counts unless `first` has one with the same conditions. */
+function liftsDenial(first: Intention, next: Intention): boolean {
+  if (finalAction(first) !== undefined) return false;
+  const isRepeated = ({ HTTP }: IntentionPermission): boolean =>
+    (first.Permissions ?? []).some(
+      (one) => !needsJwt(one) && JSON.stringify(one.HTTP) === JSON.stringify(HTTP),
+    );
+  return (
+    next.Action === "deny" ||
+    (next.Permissions ?? []).some((one) => one.Action === "deny" && !isRepeated(one))
+  );
+}
+
 /** Returns the action for the remaining requests; `undefined` if the default policy decides them. */
 function finalAction(one: Intention): string | undefined {
   return hasPermissions(one) ? one.Permissions?.find(matchesAll)?.Action : one.Action;
@@ -71,5 +92,6 @@ function matchesAll({ HTTP: http }: IntentionPermission): boolean {
   return isAnyPath && !http?.Header?.length && !http?.Methods?.length;
 }
 
-const isPlainAllow = ({ Action, JWT }: IntentionPermission): boolean =>
-  Action === "allow" && !JWT?.Providers?.length;
+const needsJwt = ({ JWT }: IntentionPermission): boolean => Boolean(JWT?.Providers?.length);
+
+const isPlainAllow = (one: IntentionPermission): boolean => one.Action === "allow" && !needsJwt(one);

@@ -47,14 +47,26 @@ async function intentionProblems(
   const entries = changes.flatMap(({ entry }) => (entry.Kind === "service-intentions" ? [entry] : []));
   const hasWildcard = entries.some(({ Name }) => Name === "*");
   const hasL7 = entries.some(({ Sources }) => Sources?.some(({ Permissions }) => Permissions?.length));
-  if (!(hasWildcard || hasL7) || !(await unlessStatusError(allowsByDefault(client)))) return [];
+  if (!(hasWildcard || hasL7)) return [];
 
   const wildcards = await unlessStatusError(readWildcardIntentions(client, ns));
   const others = hasWildcard ? await unlessStatusError(readIntentions(client, ns)) : [];
-  return liftedDenials([wildcards ?? [], others ?? []].flat(), changes).flatMap(
-    ({ fact, change, isIneffective }) =>
-      change ? { change, text: `${fact}. To deny them, ${liftedDenialRemedy}`, isFatal: isIneffective } : [],
+  const lifted = liftedDenials([wildcards ?? [], others ?? []].flat(), changes).flatMap(
+    ({ change, ...rest }) => (change ? { change, ...rest } : []),
   );
+  if (lifted.length === 0) return [];
+
+  // Read last, since many tokens lack the permission, and the agent logs a refusal as an error.
+  const isAllowed = await unlessStatusError(allowsByDefault(client));
+  if (isAllowed === false) return [];
+  const doubt = isAllowed
+    ? ""
+    : ". Ignore this if intentions default to deny; checking that needs agent:read";
+  return lifted.map(({ fact, change, isIneffective }) => ({
+    change,
+    text: `${fact}. To deny them, ${liftedDenialRemedy}${doubt}`,
+    isFatal: isIneffective && isAllowed === true,
+  }));
 }
 
 /** Lists the services with sidecars that a terminating gateway links only through a wildcard. */
