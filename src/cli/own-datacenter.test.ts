@@ -46,3 +46,21 @@ test.each([
   expect([exit, sent.some(({ method }) => method === "PUT")]).toEqual([code, code === 0]);
   expect(stderr).toMatch(message);
 });
+
+test.each([
+  ["dc1", /^$/u],
+  ["dc2", /^Warning: -datacenter is ignored/u],
+])("at an agent of dc1, connect proxy -register -datacenter=%s registers", async (datacenter, message) => {
+  const registered = new AbortController();
+  const addresses = "-listen=127.0.0.1:1 -service-addr=127.0.0.1:2";
+  const line = `connect proxy -register -datacenter=${datacenter} -service=web ${addresses}`;
+  const { exit, stderr } = await runFake(line.split(" "), {
+    interrupt: registered.signal,
+    respond: ({ method, target }) => {
+      if (method === "PUT") registered.abort();
+      return target.startsWith("/v1/agent/services") ? services["/v1/agent/services"] : { status: 403 };
+    },
+  });
+
+  expect([exit, stderr]).toEqual([0, expect.stringMatching(message)]);
+});

@@ -19,6 +19,7 @@ import {
   upstreamText,
   type L4Plan,
 } from "../../l4-proxy/plan.ts";
+import { warnOfOtherDatacenter } from "../../own-datacenter.ts";
 import { sidecarOf } from "../../proxy-start/registration.ts";
 
 const flags = {
@@ -135,6 +136,7 @@ async function runFlags(context: Context, deps: L4ProxyDeps): Promise<void> {
       "Failed initializing registration: -register may only be specified with -service and -listen",
     );
   }
+  await warnOfOtherDatacenter(context, deps.client, "register a proxy");
   await maintainRegistration(deps, {
     service: plan.service,
     idSuffix: given["register-id"],
