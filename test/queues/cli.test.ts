@@ -327,3 +327,12 @@ test.each([
   const { sent, stderr } = await runFake(["queue", ...line.split(" ")]);
   expect([sent, stderr]).toEqual([[], expect.stringContaining(message)]);
 });
+
+test(
+  "queue push stores the word after a separator",
+  async () => {
+    const key = (await run("push cli-separator -- -delay=1h")).stdout.trim();
+    expect(await (await fetch(`${address}/v1/kv/${key}?raw`)).text()).toBe("-delay=1h");
+  },
+  slowMs,
+);

@@ -116,6 +116,9 @@ describe("kv put", () => {
     { argv: ["-cas", "-modify-index=9", "a", "v"], target: "/v1/kv/a?cas=9", body: "v" },
     { argv: ["-modify-index=9", "a", "v"], target: "/v1/kv/a?cas=9", body: "v" },
     { argv: ["-modify-index=0", "a", "v"], target: "/v1/kv/a?cas=0", body: "v" },
+    { argv: ["-cas=false", "-modify-index=9", "a", "v"], target: "/v1/kv/a", body: "v" },
+    { argv: ["a", "--", "-token=x"], target: "/v1/kv/a", body: "-token=x" },
+    { argv: ["a", "--"], target: "/v1/kv/a", body: "--" },
   ])("$argv", async ({ argv, target, body }) => {
     const world = { ...accepted, stdin: "from stdin", files: { f: "from file" } };
     const outcome = await runFake(["kv", "put", ...argv], world);

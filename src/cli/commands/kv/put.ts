@@ -6,6 +6,7 @@ import { clientFlags, connect, serverFlags, tenancyFlags } from "../../client-fl
 import { CommandFailure, defineCommand, orFail, type CommandContext } from "../../command.ts";
 import { loadDataSource, textOfSource } from "../../data-source.ts";
 import { boolFlag, optionalDurationFlag, stringFlag, uintFlag } from "../../../lib/go/flag-table.ts";
+import { withoutDataSeparator } from "./data-separator.ts";
 import { fromBase64 } from "./text.ts";
 import { millisecondNs } from "../../../lib/duration.ts";
 
@@ -27,7 +28,7 @@ const flags = {
 };
 
 function condition({ flags: values, isGiven }: CommandContext<typeof flags>): KvCondition {
-  const isCas = values.cas || isGiven("modify-index");
+  const isCas = isGiven("cas") ? values.cas : isGiven("modify-index");
   if (isCas && (values.acquire || values.release)) {
     throw new CommandFailure("Error! Cannot combine -cas or -modify-index with -acquire or -release");
   }
@@ -79,7 +80,8 @@ The value is stored byte for byte. DATA may be a file, marked by "@", or "-" for
 the value is empty.`,
   flags,
   run: async (context) => {
-    const { args, host, flags: values } = context;
+    const { host, flags: values } = context;
+    const args = withoutDataSeparator(context.args);
     const [key, data = ""] = args;
     if (key === undefined) throw new CommandFailure("Error! Missing KEY argument");
     if (args.length > 2) {

@@ -5,6 +5,7 @@ import { durationFlag } from "../../../lib/go/flag-table.ts";
 import { connect } from "../../client-flags.ts";
 import { CommandFailure, defineCommand } from "../../command.ts";
 import { loadDataSource } from "../../data-source.ts";
+import { withoutDataSeparator } from "../kv/data-separator.ts";
 import { idempotencyFlags, writeOnce } from "../txn/idempotency.ts";
 import { keyFlags, optionalMs } from "../locks/options.ts";
 
@@ -25,8 +26,9 @@ export const queuePushCommand = defineCommand({
 DATA may be a file, marked by "@", or "-" for standard input. Requires Proconsul servers.`,
   flags: pushFlags,
   run: async (context) => {
-    const [name = "", data = ""] = context.args;
-    if (context.args.length !== 2) throw new CommandFailure("Expected the arguments PREFIX and DATA");
+    const args = withoutDataSeparator(context.args);
+    const [name = "", data = ""] = args;
+    if (args.length !== 2) throw new CommandFailure("Expected the arguments PREFIX and DATA");
     const { delay } = context.flags;
     if (delay < 0n) throw new CommandFailure("-delay must not be negative");
     const value = await loadDataSource(context.host, data, "Error! ");
