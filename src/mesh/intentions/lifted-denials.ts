@@ -39,7 +39,6 @@ export function liftedDenials(stored: readonly Intention[], changes: readonly En
   );
   const found = new Map<Intention, LiftedDenial>();
   for (const [destination, own] of lists) {
-    if (!own.some(hasPermissions)) continue;
     const layers = patternsOf(destination);
     // A wildcard source also overrides the denial of a named source at a wildcard destination.
     const hasWildcard = own.some((one) => one.SourceName === "*" && hasPermissions(one));
