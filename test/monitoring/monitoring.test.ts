@@ -118,7 +118,7 @@ test(
     expect(new Set(named).size).toBeGreaterThan(25);
     // Only these may be missing from the real agents.
     const rare =
-      /^consul_(?:raft_storage_|leader_replication_|audit_lost|dns_dropped|xds_server_stale|peering_)/u;
+      /^consul_(?:raft_storage_|leader_replication_|audit_lost|dns_dropped|xds_server_stale|peering_|agent_tls_cert_renewal)/u;
     const provoked = [scrapeSecondary(), await scrapeComponents()].flatMap(namesIn);
     const given = new Set(provoked.filter((name) => rare.test(name)));
 

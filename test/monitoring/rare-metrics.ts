@@ -9,9 +9,11 @@ import { MetricsRegistry } from "../../src/agent/metrics/registry.ts";
 import { stateMachine } from "../../src/fsm/state-machine.ts";
 import { must } from "../../src/lib/assert.ts";
 import { silentLog } from "../../src/lib/log.ts";
+import { CertificateExpiry } from "../../src/main/certificates/expiry.ts";
 import { watchStorage } from "../../src/main/server/storage-watch.ts";
 import { openAuditLog } from "../../src/runtime/audit/audit-log.ts";
 import { openTempDirectory } from "../../src/runtime/data/scratch-folder.ts";
+import { tlsConfig } from "../../src/runtime/tls/testing/authority.ts";
 import { World } from "../../src/server/peering/testing/world.ts";
 import { InstantConsensus, stoppedClock, testServer } from "../../src/server/testing/kit.ts";
 import { StateStore } from "../../src/state/store/store.ts";
@@ -52,6 +54,7 @@ export async function scrapeComponents(): Promise<string> {
     reason: "no leader",
   });
 
+  reportAutomaticCertificate(metrics);
   await loseAuditEvent(join(folder.path, "audit"), metrics);
 
   const peers = await World.open(["10.0.0.1:8503"]);
@@ -61,6 +64,26 @@ export async function scrapeComponents(): Promise<string> {
   for (const { work } of [peers.east, peers.west]) work.stop();
   for (const [series, value] of peers.gauges) metrics.gauge(series.replace(/ .*/u, ""), value);
   return metrics.prometheus();
+}
+
+function reportAutomaticCertificate(metrics: MetricsRegistry): void {
+  const beginsMs = stoppedClock.wallMs();
+  const own = {
+    label: "own",
+    beginsMs,
+    endsMs: beginsMs + 86_400_000,
+    isAuthority: false,
+    isAutomatic: true,
+  };
+  const ownCertificates = {
+    verdicts: () => [{ stanza: "tls.internal_rpc", problems: [], lifetimes: [own] }] as const,
+    report: () => [],
+    certainFacts: () => new Set<string>(),
+    prepareReload: () => () => undefined,
+  };
+  const leaves = { reportMetrics: () => undefined };
+  const deps = { ownCertificates, leaves, clock: stoppedClock, metrics, log: silentLog };
+  new CertificateExpiry(deps, tlsConfig({}))[Symbol.dispose]();
 }
 
 async function loseAuditEvent(folder: string, metrics: MetricsRegistry): Promise<void> {

@@ -5,10 +5,13 @@ import { join } from "node:path";
 import { silentLog, type LogFields } from "../../lib/log.ts";
 import { ManualClock } from "../../lib/testing/manual-clock.ts";
 import { noMetrics } from "../../lib/metrics.ts";
-import { OwnCertificates } from "./own-certificates.ts";
+import { OwnCertificates, type StanzaVerdict } from "./own-certificates.ts";
 import { expiryLevel } from "../../domain/certificate-expiry.ts";
 import { problem } from "../../runtime/tls/certificate-set/problem.ts";
 import { testAuthority, tlsConfig } from "../../runtime/tls/testing/authority.ts";
+import { MetricsRegistry } from "../../agent/metrics/registry.ts";
+import type { Config } from "../../config/config.ts";
+import { testLoad } from "../../config/testing/kit.ts";
 import { CertificateExpiry } from "./expiry.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "expiry-"));
@@ -107,3 +110,52 @@ test.each([
     expect(days).toEqual([...deadlineDays]);
   },
 );
+
+const authority = (days: number): StanzaVerdict["lifetimes"][number] => ({
+  label: "CA",
+  beginsMs: -365 * dayMs,
+  endsMs: days * dayMs,
+  isAuthority: true,
+  isAutomatic: false,
+});
+const issued = { label: "own", beginsMs: 0, endsMs: 3 * dayMs, isAuthority: false, isAutomatic: true };
+
+/** Reports each list of lifetimes in turn. Returns the gauges after each, in days. */
+function gaugesOf(config: Config, steps: readonly StanzaVerdict["lifetimes"][]): Record<string, number>[] {
+  const clock = new ManualClock(0);
+  const metrics = new MetricsRegistry(clock);
+  let [lifetimes = []] = steps;
+  const ownCertificates = {
+    verdicts: () =>
+      (["tls.internal_rpc", "tls.https"] as const).map((stanza) => ({ stanza, problems: [], lifetimes })),
+    report: () => [],
+    certainFacts: () => new Set<string>(),
+    prepareReload: () => () => undefined,
+  };
+  const leaves = { reportMetrics: () => undefined };
+  using _ = new CertificateExpiry({ ownCertificates, leaves, clock, metrics, log: silentLog }, config);
+  return steps.map((step) => {
+    lifetimes = step;
+    clock.advance(10_000);
+    const lines = metrics.prometheus().matchAll(/^consul_agent_tls_(\w+) (\d+)/gmu);
+    return Object.fromEntries(
+      lines.map(([, name = "", value]) => [name, Math.round(Number(value) / 86_400)]),
+    );
+  });
+}
+
+test("a client that waits for its certificate reports its CA only if that expires soon", () => {
+  const automatic = testLoad("-config-file f.json", { "f.json": { auto_encrypt: { tls: true } } }).config;
+  expect(gaugesOf(automatic, [[authority(3_650)], [issued, authority(3_650)]])).toEqual([
+    { https_expiry: 3_650 },
+    { https_expiry: 3, cert_expiry: 3, cert_renewal_deadline: 3 },
+  ]);
+  expect(gaugesOf(automatic, [[authority(10)]])).toMatchObject([{ cert_expiry: 10 }]);
+  expect(gaugesOf(tlsConfig({}), [[authority(3_650)]])).toMatchObject([{ cert_expiry: 3_650 }]);
+});
+
+test("the renewal deadline, which silences the alert, ends as soon as an operator must act", () => {
+  const [before, after] = gaugesOf(tlsConfig({}), [[issued], [issued, authority(10)]]);
+  expect(before).toHaveProperty("cert_renewal_deadline");
+  expect(after).not.toHaveProperty("cert_renewal_deadline");
+});

@@ -1,4 +1,5 @@
 /** Monitors certificates: expiry metrics, and hourly warnings for the agent's own. */
+import { isCertifiedByServers } from "../../runtime/tls/agent-tls.ts";
 import type { TlsReader } from "../../runtime/tls/material.ts";
 import type { Config } from "../../config/config.ts";
 import type { Clock } from "../../lib/clock.ts";
@@ -33,12 +34,14 @@ export interface ExpiryDeps {
 export class CertificateExpiry implements Disposable {
   readonly #deps: ExpiryDeps;
   readonly #monitoring: CertificateMonitoring;
+  readonly #isCertifiedByServers: boolean;
   #timer: Disposable | undefined;
   #warnedMs = Number.NEGATIVE_INFINITY;
 
   constructor(deps: ExpiryDeps, config: Config) {
     this.#deps = deps;
     this.#monitoring = config.telemetry.certificate;
+    this.#isCertifiedByServers = isCertifiedByServers(config);
     this.#report();
   }
 
@@ -62,8 +65,8 @@ export class CertificateExpiry implements Disposable {
     const nowMs = clock.wallMs();
     const verdicts = this.#monitoring.isEnabled ? ownCertificates.verdicts(nowMs) : [];
     for (const verdict of verdicts) {
-      const { stanza, lifetimes } = verdict;
-      const endsMs = Math.min(...lifetimes.map((one) => one.endsMs));
+      const { stanza } = verdict;
+      const endsMs = Math.min(...this.#measuredLifetimes(verdict, nowMs).map((one) => one.endsMs));
       if (Number.isFinite(endsMs)) metrics.gauge(gauges[stanza], Math.trunc((endsMs - nowMs) / 1_000));
       if (stanza === "tls.internal_rpc") this.#reportRenewal(verdict, nowMs);
     }
@@ -76,13 +79,27 @@ export class CertificateExpiry implements Disposable {
     this.#timer = clock.after(reportMs, () => this.#report());
   }
 
-  /** Reports nothing if no renewal helps: a CA is about to expire, or there is a problem such as a wrong clock. */
+  /**
+   * Omits a distant expiry of the CA until the servers have issued this agent's certificate. Alerts take the gauge's
+   * highest value for the certificate's lifetime.
+   */
+  #measuredLifetimes({ stanza, lifetimes }: StanzaVerdict, nowMs: number): StanzaVerdict["lifetimes"] {
+    const isWaiting =
+      this.#isCertifiedByServers &&
+      stanza === "tls.internal_rpc" &&
+      lifetimes.every((one) => one.isAuthority);
+    return lifetimes.filter((one) => !isWaiting || expiryLevel(one, this.#monitoring, nowMs) !== undefined);
+  }
+
+  /** Removes the gauge if no renewal helps: a CA is about to expire, or there is a problem such as a wrong clock. */
   #reportRenewal({ lifetimes, problems }: StanzaVerdict, nowMs: number): void {
     const renewed = lifetimes.find(({ isAutomatic }) => isAutomatic);
     const needsOperator =
       problems.some(({ kind }) => kind !== "expired") ||
       lifetimes.some((one) => !one.isAutomatic && expiryLevel(one, this.#monitoring, nowMs) !== undefined);
-    if (renewed === undefined || needsOperator) return;
+    if (renewed === undefined || needsOperator) {
+      return this.#deps.metrics.removeGauge?.("agent.tls.cert.renewal_deadline", []);
+    }
     const seconds = Math.trunc((renewalDeadlineMs(renewed) - nowMs) / 1_000);
     this.#deps.metrics.gauge("agent.tls.cert.renewal_deadline", seconds);
   }
