@@ -285,6 +285,21 @@ test("a rate-limited UDP client gets a truncated response no larger than its que
   expect((await askTcp(dnsServer, bytes))[0]?.answers.length).toBe(3);
 });
 
+test("counts responses by their code, over UDP and TCP", async () => {
+  const codes: (string | undefined)[] = [];
+  const metrics: Metrics = {
+    ...noMetrics,
+    count: (name, _, labels) => name === "dns.responses" && codes.push(labels?.[0]?.value),
+  };
+  await using dnsServer = await startServer(instances(1), {}, { metrics });
+  const names = ["web.service.consul.", "web.service.consul.", "nothing.consul.", "example.com."];
+  for (const name of names) await ask(dnsServer, name);
+  const rpc: Rpc = { call: () => Promise.reject(new RpcError("No cluster leader")) };
+  await using failing = await startServer([], {}, { metrics, rpc });
+  await askTcp(failing, question("web.service.consul.", dnsType.A));
+  expect(codes).toEqual(["NOERROR", "NOERROR", "NXDOMAIN", "REFUSED", "SERVFAIL"]);
+});
+
 test("drops and counts queries and connections beyond the limits", async () => {
   const network = new MemoryNet();
   let dropped = 0;

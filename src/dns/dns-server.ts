@@ -49,6 +49,8 @@ const pendingMax = 10_000;
 const connectionsMax = 1_000;
 /** Accepted opcodes: QUERY and NOTIFY. */
 const knownOpcodes = new Set([0, 4]);
+/** Labels by the header's response code. The registry finds a series by the identity of its list. */
+const codeLabels = Array.from({ length: 16 }, (_, code) => [{ name: "code", value: rcodeName(code) }]);
 
 export class DnsServer {
   readonly #deps: DnsServerDeps;
@@ -149,12 +151,20 @@ export class DnsServer {
     const response = this.#deps.log.wants("debug")
       ? this.#resolveLogged(bytes, client)
       : this.#resolve(bytes, client);
-    if (trace === undefined) return response;
-    trace.bytes = bytes.length;
-    if (response instanceof Uint8Array) finishTrace(trace, response);
-    else void response.then((answer) => finishTrace(trace, answer));
-    trace.endStep();
+    if (trace !== undefined) trace.bytes = bytes.length;
+    if (response instanceof Uint8Array) this.#record(response, trace);
+    else void response.then((answer) => this.#record(answer, trace));
+    trace?.endStep();
     return response;
+  }
+
+  #record(answer: Uint8Array | undefined, trace: RequestTrace | undefined): void {
+    const code = (answer?.[3] ?? rcode.formatError) & 0xf;
+    if (answer !== undefined) this.#deps.metrics.count("dns.responses", 1, codeLabels[code]);
+    if (trace === undefined) return;
+    trace.bytes += answer?.length ?? 0;
+    trace.hasFailed = code !== rcode.noError && code !== rcode.nameError;
+    trace.finish();
   }
 
   /** Logs each response. The message and the names of its first fields are Consul's. */
@@ -211,13 +221,6 @@ export class DnsServer {
       return request === undefined ? undefined : this.#encode(reply(request, rcode.serverFailure));
     }
   }
-}
-
-function finishTrace(trace: RequestTrace, answer: Uint8Array | undefined): void {
-  const code = (answer?.[3] ?? rcode.formatError) & 0xf;
-  trace.bytes += answer?.length ?? 0;
-  trace.hasFailed = code !== rcode.noError && code !== rcode.nameError;
-  trace.finish();
 }
 
 type Request =

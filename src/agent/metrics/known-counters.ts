@@ -43,6 +43,7 @@ export const knownCounters: readonly CounterSeries[] = [
   ...family("catalog.connect", "query query-tags not-found"),
   ...family("client", "rpc rpc.exceeded rpc.failed rpc.unavailable"),
   ...family("dns", "dropped limited stale_queries"),
+  ...family("dns", "responses", labelled("code", "NOERROR FORMERR SERVFAIL NXDOMAIN NOTIMP REFUSED")),
   ...family("external_checks", "written"),
   ...family("lease", "expired removed"),
   ...family("mirror", "changes errors"),

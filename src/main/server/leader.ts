@@ -33,6 +33,7 @@ import type { LeaseStore } from "../../server/leases/lease-store.ts";
 import { StateMaintenance } from "../../server/leader/state-maintenance.ts";
 import type { TombstoneGc } from "../../server/leader/tombstone-gc.ts";
 import { namespaceReplication } from "../../server/namespaces/replication.ts";
+import { serviceHealthMetrics } from "../../server/catalog/health-metrics.ts";
 import { reportUsage } from "../../server/telemetry/usage-metrics.ts";
 import { defaultAutopilotConfig } from "../../state/cluster/autopilot.ts";
 import { namespaceScopes } from "../../state/namespaces/table.ts";
@@ -86,6 +87,7 @@ export function runLeader(
     ...(peerStreams === undefined ? [] : [peerStreams]),
     ...replicationRoutines(deps, context),
     leaseExpiry(context, leases),
+    serviceHealthMetrics(context, log),
   ];
   const reporting = reportUsage(context, () => timers.count());
 

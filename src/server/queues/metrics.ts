@@ -11,6 +11,7 @@ import { namespaces } from "../../state/namespaces/table.ts";
 import { queuePrefixes, queueStatusOf } from "../../state/queues/status.ts";
 import type { QueueStatus } from "../../wire/queues/structs.ts";
 import type { RootContext } from "../context.ts";
+import { GaugeSet, type Gauge } from "../telemetry/gauge-set.ts";
 
 /** Queues and namespaces that one report scans. A queue counts once more for each 256 bytes of its prefix. */
 export const scanStepsMax = 1000;
@@ -19,7 +20,6 @@ export const namedQueuesMax = 100;
 const nameBytesMax = 256;
 const liveStates = ["Ready", "Claimed", "Delayed"] as const;
 
-type Gauge = readonly [name: string, value: number, labels: readonly MetricLabel[]];
 type Totals = Record<(typeof liveStates)[number] | "Dead" | "Queues", number>;
 
 interface Queue extends QueueStatus {
@@ -36,31 +36,25 @@ type Deps = Pick<RootContext, "store" | "consensus" | "clock" | "expiryClock" | 
 
 export class QueueMetrics {
   readonly #deps: Deps;
+  readonly #gauges: GaugeSet;
   #scan = startScan();
   #totals: Totals | undefined;
   #named: readonly Queue[] = [];
-  #reported = new Map<string, Gauge>();
 
   constructor(deps: Deps) {
     this.#deps = deps;
+    this.#gauges = new GaugeSet(deps.metrics);
   }
 
   /** Sets the gauges, and removes those of the last report that no longer apply. */
   report(): void {
-    const { consensus, metrics } = this.#deps;
-    const isLeader = consensus.status().role === "leader";
+    const isLeader = this.#deps.consensus.status().role === "leader";
     if (!isLeader) {
       this.#scan = startScan();
       this.#totals = undefined;
       this.#named = [];
     }
-    const gauges = isLeader ? this.#measure() : [];
-    const current = new Map(gauges.map((gauge) => [JSON.stringify([gauge[0], gauge[2]]), gauge]));
-    for (const [key, [name, , labels]] of this.#reported) {
-      if (!current.has(key)) metrics.removeGauge?.(name, labels);
-    }
-    for (const gauge of current.values()) metrics.gauge(...gauge);
-    this.#reported = current;
+    this.#gauges.replace(isLeader ? this.#measure() : []);
   }
 
   #measure(): readonly Gauge[] {
