@@ -23,6 +23,12 @@ interface Rule {
   readonly alert: string;
   readonly expr: string;
 }
+interface RuleTest {
+  readonly alert_rule_test?: readonly {
+    readonly alertname: string;
+    readonly exp_alerts?: readonly unknown[];
+  }[];
+}
 interface Panel {
   readonly targets?: readonly { readonly expr: string }[];
 }
@@ -48,8 +54,12 @@ test.if(hasTool)(
     promtool("check", "config", "deploy/monitoring/prometheus.yml");
     const cases = ["alerts", "days"].map((name) => `test/monitoring/${name}.test.yml`);
     promtool("test", "rules", ...cases);
-    const tested = cases.map(read).join("\n");
-    expect(rules.map(({ alert }) => alert).filter((name) => !tested.includes(name))).toEqual([]);
+    const fired = cases
+      .flatMap((path) => (parse(read(path)) as { tests: readonly RuleTest[] }).tests)
+      .flatMap(({ alert_rule_test: checks = [] }) => checks)
+      .filter(({ exp_alerts: expected = [] }) => expected.length > 0)
+      .map(({ alertname }) => alertname);
+    expect(rules.map(({ alert }) => alert).filter((name) => !fired.includes(name))).toEqual([]);
   },
   slowMs,
 );
@@ -63,6 +73,31 @@ test.if(hasTool)("Prometheus parses every dashboard query", () => {
   const file = join(folder, "panels.json");
   writeFileSync(file, JSON.stringify({ groups: [{ name: "panels", rules: recorded }] }));
   promtool("check", "rules", file);
+});
+
+test.if(hasTool)("the manual's rule fires for a vanished service, and its relabeling is valid", () => {
+  const blocks = Array.from(
+    read("docs/operate/monitoring.md").matchAll(/```yaml\n(.*?)```/gsu),
+    ([, text]) => text,
+  );
+  const save = (start: string): string => {
+    const file = join(folder, `${start}.yml`);
+    writeFileSync(file, blocks.find((text) => text?.startsWith(start)) ?? "missing");
+    return file;
+  };
+  promtool("check", "config", save("alerting"));
+
+  const input_series = [
+    { series: 'consul_service_instances{service="old", status="passing"}', values: "1 0x5" },
+    { series: 'consul_service_instances{service="db", status="passing"}', values: "1 0x5" },
+    { series: 'consul_service_instances{service="db", status="maintenance"}', values: "0 1x5" },
+  ];
+  const exp_alerts = [{ exp_labels: { severity: "warning", service: "old" } }];
+  const alert_rule_test = [{ eval_time: "5m", alertname: "ServiceVanished", exp_alerts }];
+  const file = join(folder, "vanished.json");
+  const tests = [{ interval: "1m", input_series, alert_rule_test }];
+  writeFileSync(file, JSON.stringify({ rule_files: [save("groups")], tests }));
+  promtool("test", "rules", file);
 });
 
 test("the manual explains each alert", () => {
