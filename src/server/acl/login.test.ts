@@ -132,7 +132,7 @@ test("only OIDC methods provide an authorization URL", async () => {
   expect(await rejection(send("z"))).toThrow('ACL not found: auth method "z" not found');
 });
 
-test("a login without bindings is denied, and its identity is logged", async () => {
+test("a login without bindings is denied, and its identity and missing links are logged", async () => {
   const lines: unknown[] = [];
   const log: Log = {
     ...silentLog,
@@ -149,6 +149,25 @@ test("a login without bindings is denied, and its identity is logged", async () 
   const Auth = loginOf("ann");
   expect(await rejection(server.call(methods.aclLogin, { Auth }))).toThrow(new PermissionDeniedError());
   expect(lines).toEqual([["no binding rule matches the login", { method: "q", who: '{"value.who":"ann"}' }]]);
+
+  for (const [BindType, Selector] of [
+    ["role", ""],
+    ["policy", ""],
+    ["role", 'value.who == "bob"'],
+  ] as const) {
+    const rule = { AuthMethod: "q", BindType, BindName: "jobs-${value.who}", Selector };
+    await server.call(methods.aclBindingRuleSet, { BindingRule: AclBindingRule.make(rule) });
+  }
+  expect(await rejection(server.call(methods.aclLogin, { Auth }))).toThrow(new PermissionDeniedError());
+  expect(lines.at(-1)).toEqual([
+    "the login's binding rules name only missing roles or policies",
+    {
+      method: "q",
+      who: '{"value.who":"ann"}',
+      namespace: "default",
+      missing: "policy jobs-ann, role jobs-ann",
+    },
+  ]);
 });
 
 /** Creates the auth method "q" with one binding rule. */

@@ -13,6 +13,7 @@ import { loginNamespace } from "../../acl/login/namespace-rules.ts";
 import { loginTokenName } from "../../acl/login/token-name.ts";
 import { aclAuthMethods, aclPolicies, aclRoles, findTokenBySecret } from "../../state/acl/tables.ts";
 import { aclWrites, proposeAcl } from "../../fsm/acl/acl-writes.ts";
+import { namespaceText } from "../../domain/namespaces.ts";
 import { HilError } from "../../domain/hil/parse.ts";
 import { aclBrowserMethods, aclOidcAuthUrl, aclOidcCallback } from "../../wire/rpc/acl-login-methods.ts";
 import { aclLogin, aclLogout } from "../../wire/rpc/acl-methods.ts";
@@ -87,15 +88,29 @@ async function tokenFor(
   }: { readonly method: AclAuthMethod; readonly identity: Identity; readonly meta: Meta },
 ): Promise<AclLoginReply> {
   const home = scope.in(loginNamespace(method, identity));
+  const missing: string[] = [];
+  const linkedId = (type: "role" | "policy", name: string): string | undefined => {
+    const row = (type === "role" ? aclRoles : aclPolicies).byAlias(home, name.toLowerCase());
+    if (row === undefined) missing.push(`${type} ${name}`);
+    return row?.ID;
+  };
   const bindings = evaluateBindingRules(rulesOf(scope, method.Name), identity, {
     datacenter: server.settings.datacenter,
-    roleId: (name) => aclRoles.byAlias(home, name.toLowerCase())?.ID,
-    policyId: (name) => aclPolicies.byAlias(home, name.toLowerCase())?.ID,
+    roleId: (name) => linkedId("role", name),
+    policyId: (name) => linkedId("policy", name),
   });
   if (Object.values({ ...bindings }).every((bound) => bound.length === 0)) {
     // The response gives no details, so log the identity for the operator.
-    const who = map(str).json(identity.variables);
-    server.log.named("acl").debug("no binding rule matches the login", { method: method.Name, who });
+    const log = server.log.named("acl");
+    const facts = { method: method.Name, who: map(str).json(identity.variables) };
+    if (missing.length === 0) log.debug("no binding rule matches the login", facts);
+    else {
+      log.debug("the login's binding rules name only missing roles or policies", {
+        ...facts,
+        namespace: namespaceText(home.namespace),
+        missing: missing.join(", "),
+      });
+    }
     throw new PermissionDeniedError();
   }
 
