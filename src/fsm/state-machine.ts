@@ -9,7 +9,7 @@ import { freeVirtualIps, virtualIps } from "../state/mesh/virtual-ips.ts";
 import { preparedQueries } from "../state/queries/prepared-queries.ts";
 import type { StateStore } from "../state/store/store.ts";
 import { aclCommands } from "./acl/acl-commands.ts";
-import { leaderCommand } from "./activity/leader-command.ts";
+import { leaderCommand, recordedNamespaceCommand } from "./activity/commands.ts";
 import { autopilotCommand } from "./autopilot-commands.ts";
 import { caCommands } from "./mesh/ca-commands.ts";
 import { catalogPart, deregisterCommand, registerCommand } from "./catalog/catalog-commands.ts";
@@ -23,7 +23,6 @@ import { kvsCommand, tombstoneCommand, tombstonePart } from "./kv/commands.ts";
 import { kvHistoryCommand } from "./kv/history-commands.ts";
 import { legacyAclCommand } from "./acl/legacy-tokens.ts";
 import { envelopeCommand, namespacesPart } from "./namespaces/envelopes.ts";
-import { namespaceCommand } from "./namespaces/namespace-command.ts";
 import { opaquePart, tolerantPart } from "./opaque-records.ts";
 import { peeringCommands } from "./peering/peering-commands.ts";
 import { preparedQueryCommand } from "./queries/prepared-query-commands.ts";
@@ -122,7 +121,7 @@ export const keyCommands: readonly AnyCommand[] = [...commands, crossNamespaceTx
 export function stateMachine(store: StateStore): Fsm {
   return new Fsm(
     store,
-    [...commands, namespaceCommand, crossNamespaceTxnCommand, envelopeCommand(commands)],
+    [...commands, recordedNamespaceCommand, crossNamespaceTxnCommand, envelopeCommand(commands)],
     [...snapshotParts, namespacesPart(namespaceParts)],
   );
 }

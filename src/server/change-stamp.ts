@@ -5,6 +5,7 @@ import type { Caller, ServerContext } from "./context.ts";
 import { kvHistoryLog } from "../state/kv/tables.ts";
 import type { Scope } from "../state/store/scope.ts";
 import { features } from "../wire/gossip/features.ts";
+import { loginAccessor } from "../wire/acl/login-subjects.ts";
 import type { maintenanceCause, RemovalCause } from "../domain/removal-causes.ts";
 
 /** Reports whether the history must be discarded, and logs that it will be. */
@@ -22,14 +23,16 @@ export function announceDiscard(server: ServerContext, scope: Scope): boolean {
 export interface Origin {
   readonly caller?: { readonly authorizer: Caller["authorizer"] | undefined } | undefined;
   readonly cause?: RemovalCause | typeof maintenanceCause | "login" | "invitation" | "replicated" | undefined;
+  /** The provider's name for the caller of a login. */
+  readonly subject?: string | undefined;
 }
 
 /** Without an authorizer, the leader itself is the author. Older servers ignore the stamp of a catalog command. */
 export function changeStamp(
   server: Pick<ServerContext, "clock" | "expiryClock">,
-  { caller, cause }: Origin = {},
+  { caller, cause, subject }: Origin = {},
 ): ChangeStamp {
-  const accessor = caller?.authorizer?.accessor ?? "";
+  const accessor = subject ? loginAccessor(subject) : (caller?.authorizer?.accessor ?? "");
   return {
     Time: server.expiryClock.nowMs(server.clock),
     AccessorID: accessor === serverTokenKey ? "" : accessor,
@@ -42,5 +45,6 @@ export function aclStamp(
   server: Pick<ServerContext, "clock" | "consensus" | "expiryClock">,
   origin: Origin = {},
 ): ChangeStamp | undefined {
-  return server.consensus.gate.has(features.fullActivity) ? changeStamp(server, origin) : undefined;
+  if (!server.consensus.gate.has(features.fullActivity)) return undefined;
+  return { ...changeStamp(server, origin), Inherits: true };
 }

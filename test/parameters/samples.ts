@@ -89,10 +89,10 @@ function dataSamples(ids: Ids): Readonly<Record<string, Sample>> {
     "/v1/health/history": { alpha: { filter: "Node == alpha", check: "alpha" } },
     "/v1/health/history?service-id": { always: "node=both", alpha: { "service-id": "alpha" } },
     "/v1/health/timelines": { other: "until nodes new" },
-    "/v1/activity": { none: { ...times, kind: "leader" }, other: "hide-sequence-keys" },
+    "/v1/activity": { none: { ...times, kind: "leader" }, other: "hide-sequence-keys hide-logins" },
     "/v1/activity/counts": {
       none: { ...times, kind: "leader", search: "absent" },
-      other: "step hide-sequence-keys",
+      other: "step hide-sequence-keys hide-logins",
     },
     "/v1/query/{id}/execute": { at: ids.query, alpha: { connect: "true" } },
     "/v1/event/list": { alpha: { name: "alpha" } },

@@ -11,6 +11,7 @@ import {
   openPageInNewContext,
   showPage,
 } from "../support/browser.ts";
+import { jwtIssuer } from "../support/jwt-issuer.ts";
 import { until } from "../../src/runtime/testing/until.ts";
 import { managementToken as secret, startUiCluster, type UiCluster } from "../support/ui-cluster.ts";
 
@@ -138,6 +139,29 @@ describeInBrowser("an agent with a past", () => {
     expect(await row.locator(".event-author").innerText()).toBe("by Initial Management Token");
     expect(await row.getByRole("link").getAttribute("href")).toEndWith(`/acls/policies/${ID}`);
     expect([await accessibilityViolations(page), problems]).toEqual([[], []]);
+  });
+
+  test("logins are a count, and among the access events each names its subject", async () => {
+    const { publicKey, issue } = jwtIssuer();
+    const Config = { JWTValidationPubKeys: [publicKey], JWTSupportedAlgs: ["ES256"] };
+    await root.json("PUT acl/auth-method", { Name: "jobs", Type: "jwt", Config });
+    await root.json("PUT acl/binding-rule", { AuthMethod: "jobs", BindType: "service", BindName: "job" });
+    for (const sub of ["ann", "bob", markup]) {
+      const BearerToken = issue({ sub, iat: Math.floor(Date.now() / 1000) });
+      await new ApiCaller(agent, "").json("POST acl/login", { AuthMethod: "jobs", BearerToken });
+    }
+
+    const page = await open("activity");
+    const logins = page.locator(".event-acl", { hasText: "Logged in" });
+    await page.getByText("Hiding 3 logins.").waitFor();
+    expect(await logins.count()).toBe(0);
+    await page.getByRole("link", { name: "Show access events" }).click();
+    await logins.first().waitFor();
+    expect(await logins.locator(".event-author").allInnerTexts()).toEqual([
+      `by ${markup}`,
+      "by bob",
+      "by ann",
+    ]);
   });
 
   test("a deleted token is named by its kind and its accessor ID", async () => {

@@ -32,7 +32,7 @@ const neutral = new Set(Object.keys({ ...blocking, ...consistency, ...datacenter
 const distantEnd = "until=2100-01-01T00:00:00Z";
 const activityQueries = [
   "kind=config",
-  "hide-sequence-keys",
+  "hide-sequence-keys&hide-logins",
   `search=a&since=2020-01-01T00:00:00Z&${distantEnd}`,
 ];
 

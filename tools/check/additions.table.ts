@@ -12,7 +12,7 @@ export const additionImports: AdditionImports = {
   "fsm/namespaces/txn-command.ts": ["state/queues/restore.ts"],
   "fsm/state-decoder.ts": ["state/kv/revisions.ts"],
   "fsm/state-machine.ts": [
-    "fsm/activity/leader-command.ts",
+    "fsm/activity/commands.ts",
     "fsm/kv/history-commands.ts",
     "fsm/kv/history-records.ts",
     "fsm/locks/command.ts",

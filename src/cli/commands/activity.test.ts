@@ -68,6 +68,20 @@ test("only the table hides sequence keys, and it says so", async () => {
   expect((await runFake(["activity", "-format=json"], { respond })).stderr).toBe("");
 });
 
+test("the table only counts logins, unless -kind names acl", async () => {
+  const respond = ({ target }: { readonly target: string }) => ({
+    headers: {
+      "x-proconsul-history": "on",
+      "x-proconsul-total-count": "0",
+      "x-proconsul-hidden-logins": target.includes("hide-logins") ? "60" : "0",
+    },
+    body: "[]",
+  });
+  const notes = async (...args: string[]) => (await runFake(["activity", ...args], { respond })).stderr;
+  expect(await notes()).toStartWith("Hiding 60 logins.");
+  expect([await notes("-kind=key,acl"), await notes("-format=json")]).toEqual(["No activity found.\n", ""]);
+});
+
 test("activity rejects an option after a word, which would become an exclusion", async () => {
   expect((await runFake(["activity", "payments", "-until=1h"])).stderr).toContain("move -until before them");
   const respond = () => ({ headers: { "x-proconsul-history": "on" }, body: "[]" });

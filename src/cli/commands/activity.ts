@@ -35,7 +35,7 @@ maintenance, nodes, leaders and, with acl:read, ACLs.
 
 Words select the events that contain all of them. Eight or more characters of an accessor ID select that token's changes, and the changes to it. The index of a key's event is a version for "kv history -version". Requires Proconsul servers.
 
-The table hides sequence keys, such as queue items, unless a word names their prefix. JSON output includes them, and all grants before and after an ACL change.`,
+The table hides sequence keys, such as queue items, unless a word names their prefix. It only counts logins, unless -kind=acl or a word selects them. JSON output includes both, and all grants before and after an ACL change.`,
   flags,
   run: async (context) => {
     const isJson = isJsonWanted(context.flags);
@@ -48,20 +48,22 @@ The table hides sequence keys, such as queue items, unless a word names their pr
 
     const { kind, limit = 50n, since, until } = context.flags;
     const nowMs = context.host.clock.wallMs();
+    const kinds = kind.flatMap((one) => one.split(","));
     const selector = {
-      kinds: kind.flatMap((one) => one.split(",")),
+      kinds,
       search: context.args.join(" "),
       hidesSequenceKeys: !isJson,
+      hidesLogins: !isJson && !kinds.includes("acl"),
       sinceMs: parseTime(since, nowMs),
       untilMs: parseTime(until, nowMs),
     };
 
-    const advice = selector.kinds.includes("acl") ? " ACL events need acl:read." : "";
+    const advice = kinds.includes("acl") ? " ACL events need acl:read." : "";
     const reading = readActivityPages(await connectForList(context, advice), selector, {
       ...staleOption(context.flags),
       limit: Number(limit),
     });
-    const { events, total, hiddenCount, isComplete } = await orFail(
+    const { events, total, hiddenCount, hiddenLoginCount, isComplete } = await orFail(
       reading,
       (reason) => `Error reading the activity: ${reason}`,
     );
@@ -77,7 +79,7 @@ The table hides sequence keys, such as queue items, unless a word names their pr
       );
     } else if (total > 0) {
       context.table([["Time", "Index", "Kind", "Subject", "Change", "By", "Details"], ...events.map(cells)]);
-    } else if (hiddenCount === 0) context.err("No activity found.");
+    } else if (hiddenCount + hiddenLoginCount === 0) context.err("No activity found.");
 
     if (total > events.length) {
       context.err(`Showing ${events.length} of ${total} events. Use -limit for more.`);
@@ -85,6 +87,11 @@ The table hides sequence keys, such as queue items, unless a word names their pr
     if (hiddenCount > 0) {
       context.err(
         `Hiding ${hiddenCount} ${hiddenCount === 1 ? "event" : "events"} of sequence keys, such as queue items. To see them, give their prefix as a word, or use -format=json.`,
+      );
+    }
+    if (hiddenLoginCount > 0) {
+      context.err(
+        `Hiding ${hiddenLoginCount} ${hiddenLoginCount === 1 ? "login" : "logins"}. To see logins, use -kind=acl, or search for a subject or an auth method.`,
       );
     }
     return 0;

@@ -42,6 +42,8 @@ export interface ActivitySelector {
   readonly search?: string;
   /** Leaves out the sequence keys that `search` does not name. An older agent or server returns them. */
   readonly hidesSequenceKeys?: boolean;
+  /** Leaves out logins, unless `search` selects them. An older agent or server returns them. */
+  readonly hidesLogins?: boolean;
   readonly sinceMs?: number | undefined;
   /** Exclusive. */
   readonly untilMs?: number | undefined;
@@ -54,14 +56,23 @@ export interface ActivityPage {
   readonly total: number;
   /** Count of the events that `hidesSequenceKeys` left out. */
   readonly hiddenCount: number;
+  /** Count of the events that `hidesLogins` left out. */
+  readonly hiddenLoginCount: number;
   /** Cursor to pass as `after`; `undefined` on the last page. */
   readonly next: string | undefined;
   /** False while an older server may leave changes unrecorded. */
   readonly isComplete: boolean;
 }
 
-function queryOf({ kinds = [], search, hidesSequenceKeys, sinceMs, untilMs }: ActivitySelector): Record<
-  "search" | "hide-sequence-keys" | "since" | "until",
+function queryOf({
+  kinds = [],
+  search,
+  hidesSequenceKeys,
+  hidesLogins,
+  sinceMs,
+  untilMs,
+}: ActivitySelector): Record<
+  "search" | "hide-sequence-keys" | "hide-logins" | "since" | "until",
   string | undefined
 > & {
   kind: readonly string[];
@@ -72,6 +83,7 @@ function queryOf({ kinds = [], search, hidesSequenceKeys, sinceMs, untilMs }: Ac
     kind: kinds,
     search: search || undefined,
     "hide-sequence-keys": hidesSequenceKeys === true ? "" : undefined,
+    "hide-logins": hidesLogins === true ? "" : undefined,
     since: time(sinceMs),
     until: time(untilMs),
   };
@@ -92,6 +104,7 @@ export function readActivity(
       events: listOf(toEvent)(json),
       total: Number(reply.header("x-proconsul-total-count")),
       hiddenCount: Number(reply.header("x-proconsul-hidden-count") ?? 0),
+      hiddenLoginCount: Number(reply.header("x-proconsul-hidden-logins") ?? 0),
       next: decodeURIComponent(reply.header("x-proconsul-next") ?? "") || undefined,
       isComplete: reply.header("x-proconsul-history") === "on",
     }),

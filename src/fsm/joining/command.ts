@@ -74,7 +74,7 @@ function spend(
 
   recordJoin(scope, Use.Node, {
     Index: index,
-    Stamp,
+    Stamp: { ...Stamp, Inherits: undefined },
     note: `${invitation.Role}, invitation ${invitation.ID}`,
   });
   return undefined;

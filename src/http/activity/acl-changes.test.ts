@@ -2,6 +2,8 @@ import { expect, spyOn, test } from "bun:test";
 import { generateKeyPairSync, sign } from "node:crypto";
 import { renderGrant, type Grant } from "../../domain/acl-grants.ts";
 import { aclWrites, proposeAcl } from "../../fsm/acl/acl-writes.ts";
+import { namespaceCommand } from "../../fsm/namespaces/namespace-command.ts";
+import { propose } from "../../fsm/propose.ts";
 import { stateMachine } from "../../fsm/state-machine.ts";
 import { utf8ByteString } from "../../lib/bytes/byte-string.ts";
 import { settled } from "../../lib/testing/manual-clock.ts";
@@ -12,6 +14,7 @@ import { serverEndpoints } from "../../server/server-endpoints.ts";
 import { Server } from "../../server/server.ts";
 import { aclLogBytesMax, aclLogs, tokenChanges } from "../../state/activity/acl-log.ts";
 import { StateStore } from "../../state/store/store.ts";
+import { Namespace } from "../../wire/namespaces/structs.ts";
 import { streamRead } from "../../wire/rpc/stream-methods.ts";
 import { AclPolicy, AclToken } from "../../wire/structs/acl.ts";
 import type { ActivityEvent } from "../../wire/structs/activity/reads.ts";
@@ -67,8 +70,8 @@ class World extends AclWorld {
     await this.ok("PUT acl/binding-rule", { AuthMethod: Name, BindType: "service", BindName: "web" });
   }
 
-  logIn(AuthMethod: string): Promise<Row> {
-    const parts = [{ alg: "ES256" }, { iss: "marker-issuer", iat: 1_699_999_999 }];
+  logIn(AuthMethod: string, sub?: string): Promise<Row> {
+    const parts = [{ alg: "ES256" }, { iss: "marker-issuer", iat: 1_699_999_999, sub }];
     const text = parts.map((part) => Buffer.from(JSON.stringify(part)).toString("base64url")).join(".");
     const signature = sign("sha256", Buffer.from(text), { key: privateKey, dsaEncoding: "ieee-p1363" });
     const BearerToken = `${text}.${signature.toString("base64url")}`;
@@ -316,6 +319,118 @@ test("a login has one entry, whether it logs out or expires, and names its chang
   expect((await world.events("search=sso-user+token")).map(lineOf)).toEqual([login, login]);
   expect(await world.ok<unknown[]>("GET acl/tokens?authmethod=sso")).toEqual([]);
   expect(await world.events("kind=service")).toMatchObject([{ Author: "sso-user" }]);
+});
+
+test("the subject is the author of a login and of its changes, but only for acl:read", async () => {
+  const world = await World.start();
+  const reader = await world.tokenWith(readsApp);
+  await world.addMethod("sso");
+  await world.ok("PUT acl/role", { Name: "admin", ...managing });
+  await world.ok("PUT acl/binding-rule", { AuthMethod: "sso", BindType: "role", BindName: "admin" });
+  const logins = [];
+  for (const sub of ["ann", "bob", "eve", undefined]) {
+    logins.push(await world.logIn("sso", sub));
+    await world.ok("PUT kv/app/pool", `${sub}`, logins.at(-1)?.SecretID);
+  }
+  await world.ok("POST acl/logout", "", logins[1]?.SecretID);
+  await world.ok(`DELETE acl/token/${logins[2]?.AccessorID}`);
+  const reused = await world.ok("PUT acl/token", { ...managing, AccessorID: logins[2]?.AccessorID });
+  await world.ok("PUT kv/app/pool", "reused", reused.SecretID);
+
+  const authors = async (query: string, token?: string): Promise<unknown> =>
+    (await world.events(query, token)).map(({ Author }) => Author);
+  expect(await authors("kind=key")).toEqual([
+    "ann via sso",
+    "bob via sso",
+    "eve via sso",
+    expect.stringContaining("token created via login"),
+    undefined,
+  ]);
+  const [login, ...later] = await world.events("search=ann");
+  expect([login?.Operation, login?.Author, login?.AccessorID, later.length]).toEqual([
+    "login",
+    "ann",
+    undefined,
+    1,
+  ]);
+  expect(await authors("search=ann", reader)).toEqual([]);
+  for (const path of ["activity", "kv/app/pool?versions"]) {
+    expect((await world.send(`GET ${path}`, "", reader)).text).not.toMatch(/ann|bob|eve/u);
+  }
+
+  await world.logIn("sso", `${"x".repeat(255)}😀 and more`);
+  expect((await world.events()).at(-1)?.Author).toBe(`${"x".repeat(255)}\uFFFD…`);
+});
+
+test("?hide-logins counts them before the limit, unless a search selects them, and keeps revocations", async () => {
+  const world = await World.start();
+  await world.addMethod("sso");
+  await world.ok(`DELETE acl/token/${(await world.logIn("sso", "ann")).AccessorID}`);
+  await world.logIn("sso", "bob");
+  const read = async (query: string, token = rootSecret): Promise<unknown> => {
+    const { text, headers } = await world.send(`GET activity?limit=1&${query}`, "", token);
+    return [(JSON.parse(text) as Event[])[0]?.Operation, headers["X-Proconsul-Hidden-Logins"]];
+  };
+
+  expect(await read("")).toEqual(["login", undefined]);
+  expect(await read("hide-logins")).toEqual(["delete", "2"]);
+  expect(await read("hide-logins&search=-bob")).toEqual(["delete", "1"]);
+  expect(await read("hide-logins&search=bob")).toEqual(["login", undefined]);
+  expect((await world.send("GET activity/counts?hide-logins", "", rootSecret)).text).not.toContain("login");
+  expect(await read("hide-logins", await world.tokenWith(readsApp))).toEqual([undefined, undefined]);
+});
+
+test("a namespace lists the changes of its defaults, and its tokens' events include them", async () => {
+  const world = await World.start();
+  const alice = (await world.ok("PUT acl/token", { Name: "alice", ...managing })).SecretID;
+  const auditor = await world.tokenWith('acl = "read"');
+  await world.ok("PUT acl/role", { Name: "ops" });
+  const RoleDefaults = [{ Name: "ops" }];
+  const write = (more: object): Promise<Row> =>
+    world.ok("PUT namespace/team", { Name: "team", ...more }, alice);
+  const before = await world.events();
+
+  await world.ok("PUT namespace", { Name: "team", ACLs: { RoleDefaults } }, alice);
+  const { AccessorID } = await world.ok("PUT acl/token?ns=team", { Name: "plain" }, alice);
+  await write({ Description: "no event", ACLs: { RoleDefaults } });
+  await write({ ACLs: { PolicyDefaults: managing.Policies } });
+  await world.ok(`DELETE acl/token/${AccessorID}?ns=team`, "", alice);
+  await write({});
+
+  expect((await world.events("kind=acl&ns=team")).map(lineOf)).toEqual([
+    "namespace team create by alice: [] [default-role ops]",
+    "token plain create by alice: [] [default-role ops]",
+    "namespace team update by alice: [default-role ops] [default-policy global-management]",
+    "token plain delete by alice: [default-policy global-management] []",
+    "namespace team update by alice: [default-policy global-management] []",
+  ]);
+  expect([await world.events(), await world.events("kind=acl&ns=team", auditor)]).toEqual([before, []]);
+
+  await world.ok("PUT namespace/default", { Name: "default", ACLs: { RoleDefaults } }, alice);
+  expect(lineOf((await world.events()).at(-1) ?? {})).toBe(
+    "namespace default update by alice: [] [default-role ops]",
+  );
+});
+
+test("a command of an earlier leader records no defaults, and no entry stores the flag", async () => {
+  const world = await World.start();
+  await world.ok("PUT namespace/default", { Name: "default", ACLs: { PolicyDefaults: managing.Policies } });
+  const Stamp = { Time: 1, AccessorID: "", Cause: "" };
+  const record = async (id: string, Inherits?: true): Promise<unknown> => {
+    const Tokens = [AclToken.make({ AccessorID: id, SecretID: `s${id}` })];
+    await proposeAcl(world.context.consensus, aclWrites.setTokens, { Tokens, Stamp: { ...Stamp, Inherits } });
+    const { last } = tokenChanges.read(world.store);
+    return [last?.Stamp, last?.Added?.length];
+  };
+  expect([await record("a"), await record("b", true)]).toEqual([
+    [Stamp, 0],
+    [Stamp, 1],
+  ]);
+
+  const before = await world.events();
+  const body = { Op: "upsert", Namespace: Namespace.make({ Name: "default" }), Policy: null };
+  await propose(world.context.consensus, namespaceCommand, body);
+  expect(await world.events()).toEqual(before);
 });
 
 test("logins evict no other object's change, no person's token and no other method's", async () => {

@@ -14,6 +14,7 @@ function parseSelector(request: RoutedRequest): Partial<ActivityRequest> {
     Kinds: query.all("kind"),
     Search: query.get("search"),
     HidesSequenceKeys: query.has("hide-sequence-keys"),
+    HidesLogins: query.has("hide-logins"),
     Since: parseTime(query, "since"),
     Until: parseTime(query, "until"),
   };

@@ -134,6 +134,6 @@ test("seeded terms give the recorded log entries and messages", async () => {
     239 stop
     123 warn: Configuring a non-UUID management token is deprecated
     14 warn: closed the ACL bootstrap, because this datacenter's ACLs come from another
-    12d04d696afef0d9"
+    dbb2bf0c8c9a1811"
   `);
 });

@@ -138,7 +138,7 @@ async function tokenFor(
       scope: home,
     },
     token,
-    { isLogin: true },
+    { isLogin: true, subject: identity.subject },
   );
   return { ...created, Subject: identity.subject };
 }

@@ -21,7 +21,7 @@ import { normalizeTemplatedPolicies } from "./templated-policies.ts";
 import { draftToken, type TokenWrite } from "./token-rules/token-rules.ts";
 import { aclStamp, type Origin } from "../change-stamp.ts";
 
-export interface TokenOrigin extends Pick<Origin, "caller"> {
+export interface TokenOrigin extends Pick<Origin, "caller" | "subject"> {
   /** Set for a login: linked roles may be missing, but the token must grant something. */
   readonly isLogin?: boolean;
   /** Set for a clone: the token that it copies. */
@@ -31,19 +31,21 @@ export interface TokenOrigin extends Pick<Origin, "caller"> {
 /** Updates of one token wait for each other, so only a writer outside the API makes one fail twice. */
 const attemptsMax = 10;
 
-type TokenRequest = Pick<TokenWrite, "kind" | "given" | "previous" | "removesName"> & Pick<Origin, "caller">;
+type TokenRequest = Pick<TokenWrite, "kind" | "given" | "previous" | "removesName"> &
+  Pick<Origin, "caller" | "subject">;
 
 /** Creates a token, generating missing IDs. Rejects with Consul's error messages. */
 export async function createToken(
   context: ScopedContext,
   given: AclToken,
-  { isLogin = false, original, caller }: TokenOrigin = {},
+  { isLogin = false, original, caller, subject }: TokenOrigin = {},
 ): Promise<AclToken> {
   const token = await execute(context, {
     kind: isLogin ? "login" : "create",
     given,
     previous: original,
     caller,
+    subject,
   });
   const stored = aclTokens.get(context.scope, token.AccessorID);
   if (stored === undefined) throw new RpcError("Failed to retrieve token after insertion");
@@ -80,7 +82,7 @@ export function isInUse(scope: Scope, id: string): boolean {
 /** Returns the token as proposed. */
 async function execute(
   { server, scope }: ScopedContext,
-  { kind, given, previous, removesName, caller }: TokenRequest,
+  { kind, given, previous, removesName, caller, subject }: TokenRequest,
 ): Promise<AclToken> {
   const isTaken = (id: string): boolean => isInUse(scope, id);
   const draft = draftToken({
@@ -102,7 +104,7 @@ async function execute(
     CAS: ModifyIndex > 0,
     AllowMissingLinks: kind === "login",
     ProhibitUnprivileged: kind === "login",
-    Stamp: aclStamp(server, kind === "login" ? { cause: "login" } : { caller }),
+    Stamp: aclStamp(server, kind === "login" ? { cause: "login", subject } : { caller }),
   });
   unlessRefused(refusal, "Failed to apply token write request: ");
   return token;

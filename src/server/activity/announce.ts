@@ -1,4 +1,4 @@
-import { leaderCommand } from "../../fsm/activity/leader-command.ts";
+import { leaderCommand } from "../../fsm/activity/commands.ts";
 import { propose } from "../../fsm/propose.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { changeStamp } from "../change-stamp.ts";

@@ -26,7 +26,7 @@ async function list(server: ServerContext, request: ActivityRequest, caller: Cal
   const page = new Page(Math.min(request.Limit, activityPageMax));
   let Total = 0;
   let restCount = 0;
-  const { meta, hiddenCount } = await selectActivity({ server, caller }, request, (event) => {
+  const { meta, hidden } = await selectActivity({ server, caller }, request, (event) => {
     Total += 1;
     if (event.Index > afterIndex || (event.Index === afterIndex && cursorOf(event) <= after)) return;
     restCount += 1;
@@ -37,7 +37,8 @@ async function list(server: ServerContext, request: ActivityRequest, caller: Cal
   return {
     Events,
     Total,
-    Hidden: hiddenCount,
+    Hidden: hidden.keys,
+    HiddenLogins: hidden.logins,
     Next: last !== undefined && restCount > Events.length ? cursorOf(last).toWellFormed() : "",
     IsComplete: server.consensus.gate.has(features.fullActivity),
     ...meta,

@@ -19,12 +19,12 @@ export function invalidQuery(problem: string): RpcError {
   return new RpcError(`${codes.invalidActivity.text}: ${problem}`);
 }
 
-/** Visits the readable events that match, newest first, in time slices. Hidden sequence keys are only counted. */
+/** Visits the readable events that match, newest first, in time slices. Hidden ones are only counted. */
 export async function selectActivity(
   { server, caller }: { readonly server: ServerContext; readonly caller: Caller },
   request: ActivityRequest,
   visit: (event: Activity) => void,
-): Promise<{ readonly meta: ReadMeta; readonly hiddenCount: number }> {
+): Promise<{ readonly meta: ReadMeta; readonly hidden: { readonly keys: number; readonly logins: number } }> {
   const { Since: sinceMs, Until: untilMs } = request;
   const wanted = parseKinds(request.Kinds ?? []);
   const search = parseSearch(request.Search);
@@ -39,17 +39,19 @@ export async function selectActivity(
   const visible = visibilityOf(authorizer);
   if (!kinds.every((kind) => mayReadWholeKind(authorizer, kind))) aclFilter.recordHidden();
 
-  let hiddenCount = 0;
+  const hidden = { keys: 0, logins: 0 };
+  const hidesLogins = request.HidesLogins && search.wanted.length === 0;
   const events = activityOf(caller.scope, { kinds, sinceMs, visible, labelsTokens: true });
   const work = forEachSliced(events, (stored) => {
     // Before the search, which would reveal a hidden author word by word.
     const event = withVisibleAuthor(authorizer, stored);
     if (event.Time < sinceMs || (untilMs !== 0 && event.Time >= untilMs) || !matches(search, event)) return;
-    if (request.HidesSequenceKeys && isUnnamedSequenceKey(search, event)) hiddenCount += 1;
+    if (request.HidesSequenceKeys && isUnnamedSequenceKey(search, event)) hidden.keys += 1;
+    else if (hidesLogins && event.Kind === "acl" && event.Operation === "login") hidden.logins += 1;
     else visit(event);
   });
   await caller.job.run(work);
-  return { meta: aclFilter.markFiltered(meta), hiddenCount };
+  return { meta: aclFilter.markFiltered(meta), hidden };
 }
 
 function parseKinds(given: readonly string[]): readonly string[] {

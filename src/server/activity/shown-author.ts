@@ -1,4 +1,4 @@
-/** A reader of a change sees its author's name. A description or an identity needs `acl:read`. */
+/** A reader of a change sees its author's name. A subject, a description or an identity needs `acl:read`. */
 import { probing, type Authorizer } from "../../acl/authorizer.ts";
 import { authorOf, type Author } from "../../state/acl/author.ts";
 import type { Scope } from "../../state/store/scope.ts";

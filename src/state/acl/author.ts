@@ -3,12 +3,13 @@ import { aclTokens } from "./tables.ts";
 import { mirrorOfAccessor } from "../../domain/mirrors.ts";
 import type { AclToken } from "../../wire/structs/acl.ts";
 import { namespaceOf } from "../../domain/namespaces.ts";
+import { subjectOfAccessor } from "../../wire/acl/login-subjects.ts";
 import { tokenChanges } from "../activity/acl-log.ts";
 
 export interface Author {
   /** "" if the token is gone, and the timeline no longer has its last entry. */
   readonly label: string;
-  /** The token's namespace, if the label is its description or identity rather than its name. */
+  /** The token's namespace, if the label is its subject, description or identity rather than its name. */
   readonly privateTo: string | undefined;
   /** Set for an existing token, which is also the author of its accessor ID's changes from this index on. */
   readonly sinceIndex?: number;
@@ -29,7 +30,10 @@ const noAuthor: Author = { label: "", privateTo: undefined };
 function tokenAuthor(scope: Scope, accessorId: string, index: number): Author | undefined {
   const token = aclTokens.get(scope.cluster, accessorId) ?? aclTokens.get(scope, accessorId);
   const live = token && {
-    label: labelOfToken(token),
+    label:
+      token.Name ||
+      loginLabel(scope.in(namespaceOf(token)), { ...token, ID: accessorId }) ||
+      labelOfToken(token),
     privateTo: token.Name === "" ? namespaceOf(token) : undefined,
     sinceIndex: token.CreateIndex,
   };
@@ -45,10 +49,22 @@ function tokenAuthor(scope: Scope, accessorId: string, index: number): Author | 
     })
     .toSorted((one, other) => other.entry.CreateIndex - one.entry.CreateIndex);
   if (last !== undefined) {
-    return { label: last.entry.Name, privateTo: last.entry.IsLabel ? last.owner.namespace : undefined };
+    const { entry, owner } = last;
+    if (!entry.IsLabel) return { label: entry.Name, privateTo: undefined };
+    return { label: loginLabel(owner, entry) || entry.Name, privateTo: owner.namespace };
   }
   // A secondary datacenter accepts a token before it has replicated it.
   return live;
+}
+
+/** Returns "" unless the timeline has the token's login, with a subject. */
+function loginLabel(
+  owner: Scope,
+  { ID, CreateIndex, AuthMethod }: Pick<AclToken, "CreateIndex" | "AuthMethod"> & { readonly ID: string },
+): string {
+  const login = tokenChanges.read(owner.unwatched("a login precedes its changes")).loginOf(ID, CreateIndex);
+  const subject = subjectOfAccessor(login?.Stamp.AccessorID ?? "");
+  return subject === undefined ? "" : `${subject} via ${AuthMethod}`;
 }
 
 /** Returns a token's name, its description or its first identity; "" if it has none of them. */

@@ -1,8 +1,19 @@
 /** Describes ACL objects for the timeline. Copies only the listed fields, so that no secret can enter it. */
 import type { Grant } from "../../domain/acl-grants.ts";
 import { renderDuration } from "../../lib/duration.ts";
+import type { Namespace } from "../../wire/namespaces/structs.ts";
 import { msOfExact, time } from "../../wire/schema/time.ts";
-import type { AclAuthMethod, AclBindingRule, AclPolicy, AclRole, AclToken } from "../../wire/structs/acl.ts";
+import type {
+  AclAuthMethod,
+  AclBindingRule,
+  AclLink,
+  AclPolicy,
+  AclRole,
+  AclToken,
+} from "../../wire/structs/acl.ts";
+import { aclPolicies, aclRoles, withLinkNames } from "../acl/tables.ts";
+import { getNamespace } from "../namespaces/table.ts";
+import type { Scope } from "../store/scope.ts";
 
 export function grant(Kind: string, Value: string): Grant {
   return { Kind, Value, ID: "" };
@@ -35,10 +46,24 @@ export function grantsOfRole(role: Omit<AclRole, "ID">): Grant[] {
   return grants;
 }
 
-export function grantsOfToken(token: AclToken): Grant[] {
+/** Lists the policies and roles that all tokens of a namespace inherit. */
+export function grantsOfDefaults(row: Namespace | undefined, { cluster }: Scope): Grant[] {
+  if (!row?.ACLs) return [];
+  const links = (Kind: string, named: readonly AclLink[] | null): Grant[] =>
+    named?.map(({ ID, Name }) => ({ Kind, Value: Name, ID })) ?? [];
+  return [
+    ...links("default-policy", withLinkNames(cluster, aclPolicies, row.ACLs.PolicyDefaults)),
+    ...links("default-role", withLinkNames(cluster, aclRoles, row.ACLs.RoleDefaults)),
+  ];
+}
+
+export function grantsOfToken(token: AclToken, scope: Scope): Grant[] {
   const { Roles, Local, AuthMethod, ExpirationTime } = token;
   const grants = grantsOfRole(token);
   for (const { ID, Name } of Roles ?? []) grants.push({ Kind: "role", Value: Name, ID });
+  if (scope.stamp?.Inherits === true) {
+    grants.push(...grantsOfDefaults(getNamespace(scope, scope.namespace), scope));
+  }
   if (Local) grants.push(grant("locality", "local"));
   if (AuthMethod !== "") grants.push(grant("auth-method", AuthMethod));
   if (ExpirationTime !== null) {

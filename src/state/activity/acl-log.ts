@@ -47,16 +47,21 @@ class AclLog extends HistoryLog<AclChange> {
 
   /** Returns the last entry of the token that had the accessor ID at an index. IDs can be reused. */
   tokenAt(accessorId: string, index: number): AclChange | undefined {
+    const last = this.#entriesOf(accessorId).findLast(({ CreateIndex }) => CreateIndex <= index);
+    return last?.Operation === "login" || index <= (last?.Index ?? 0) ? last : undefined;
+  }
+
+  loginOf(accessorId: string, createIndex: number): AclChange | undefined {
+    return this.#entriesOf(accessorId).find(({ Index }) => Index === createIndex);
+  }
+
+  #entriesOf(accessorId: string): readonly AclChange[] {
     for (; this.#indexedLength < this.length; this.#indexedLength += 1) {
       const entry = this.at(this.#indexedLength);
       if (entry.Operation !== "login" && entry.Operation !== "delete") continue;
       this.#tokens.getOrInsertComputed(entry.ID.toLowerCase(), () => []).push(entry);
     }
-
-    const last = this.#tokens
-      .get(accessorId.toLowerCase())
-      ?.findLast(({ CreateIndex }) => CreateIndex <= index);
-    return last?.Operation === "login" || index <= (last?.Index ?? 0) ? last : undefined;
+    return this.#tokens.get(accessorId.toLowerCase()) ?? [];
   }
 
   protected get bytesMax(): number {

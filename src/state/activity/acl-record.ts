@@ -2,6 +2,7 @@
 import { cutGrants, diffGrants, type Grant, type GrantChanges } from "../../domain/acl-grants.ts";
 import { isSameValue } from "../../lib/collections/same-value.ts";
 import type { ChangeStamp } from "../../wire/kv/structs.ts";
+import type { Namespace } from "../../wire/namespaces/structs.ts";
 import type { Encoded } from "../../wire/schema/encoded.ts";
 import type { AclAuthMethod, AclBindingRule, AclPolicy, AclRole, AclToken } from "../../wire/structs/acl.ts";
 import type { AclChange, AclRuleChanges } from "../../wire/structs/activity/records.ts";
@@ -18,7 +19,7 @@ type Subject = Pick<AclChange, "Kind" | "ID" | "Name"> & Partial<Pick<AclChange,
 
 interface Description<T> {
   subjectOf(row: T, operation: string): Subject;
-  grantsOf(row: T): Grant[];
+  grantsOf(row: T, scope: Scope): Grant[];
 }
 
 export interface AclRowChange<T> extends Change<Encoded<T>> {
@@ -57,12 +58,15 @@ function recorder<T extends RaftIndexes>(description: Description<T>): AclRecord
     const [old, after] = [decoded(stored), decoded(written)];
     if (old === null || after === null) return;
     const before = old && withCurrentLinks(scope, old);
-    const entry = entryOf(scope, description, { index, before, after, rules, Stamp });
-    if (entry === undefined) return;
-    (entry.Kind === "token" ? tokenChanges : aclObjectChanges).write(scope).append(entry);
-    // Streams follow the change log. One row for the command suffices.
-    scope.logChange({ table: "activity", key: "", before: undefined, after: { Kind: "acl" } });
+    append(scope, entryOf(scope, description, { index, before, after, rules, Stamp }));
   };
+}
+
+function append(scope: Scope, entry: AclChange | undefined): void {
+  if (entry === undefined) return;
+  (entry.Kind === "token" ? tokenChanges : aclObjectChanges).write(scope).append(entry);
+  // Streams follow the change log. One row for the command suffices.
+  scope.logChange({ table: "activity", key: "", before: undefined, after: { Kind: "acl" } });
 }
 
 /** Returns `undefined` if nothing has changed. */
@@ -78,8 +82,8 @@ function entryOf<T extends RaftIndexes>(
 
   const Operation = operationOf(Stamp, change);
   const { Kind, ID, Name, IsLabel = false, AuthMethod = "" } = subjectOf(row, Operation);
-  const old = before ? grantsOf(before) : [];
-  const current = after ? grantsOf(after) : [];
+  const old = before ? grantsOf(before, scope) : [];
+  const current = after ? grantsOf(after, scope) : [];
   if (before && Fields?.includes("Name")) {
     old.push(grants.grant("name", subjectOf(before, Operation).Name));
     current.push(grants.grant("name", Name));
@@ -90,7 +94,7 @@ function entryOf<T extends RaftIndexes>(
   const { Added, Removed, Kept, IsCut } = hasRules ? withRules(changes, rules, before) : cutGrants(changes);
   return {
     Index,
-    Stamp,
+    Stamp: { Time: Stamp.Time, AccessorID: Stamp.AccessorID, Cause: Stamp.Cause },
     Kind,
     Operation,
     ID,
@@ -183,3 +187,15 @@ export const recordAuthMethod = recorder<AclAuthMethod>({
   subjectOf: ({ Name }) => ({ Kind: "auth-method", ID: Name, Name }),
   grantsOf: grants.grantsOfAuthMethod,
 });
+
+const namespaceDescription: Description<Namespace> = {
+  subjectOf: ({ Name }) => ({ Kind: "namespace", ID: Name, Name }),
+  grantsOf: grants.grantsOfDefaults,
+};
+
+/** Records the write of a namespace in that namespace's log, if it changes the default policies or roles. */
+export function recordDefaults(scope: Scope, change: Change<Namespace>): void {
+  const { stamp: Stamp } = scope;
+  const entry = Stamp === null ? undefined : entryOf(scope, namespaceDescription, { ...change, Stamp });
+  if (entry?.Added?.length || entry?.Removed?.length) append(scope, { ...entry, Fields: null });
+}

@@ -15,6 +15,7 @@ import { mergeNewestFirst, scanLog } from "./scan.ts";
 import type { SlicedItems } from "../../lib/async/sliced-work.ts";
 import type { KeyChange } from "../../wire/kv/history.ts";
 import { isOverrideOp } from "../../wire/overrides/structs.ts";
+import { subjectOfAccessor } from "../../wire/acl/login-subjects.ts";
 import { removalReason } from "../../domain/removal-causes.ts";
 import { aclActivityIndex, aclLogs } from "./acl-log.ts";
 
@@ -267,7 +268,9 @@ function aclEvent(entry: AclChange, author: AuthorReader): Draft {
   event.Before = [...(Kept ?? []), ...(entry.Removed ?? [])];
   event.After = [...(Kept ?? []), ...(entry.Added ?? [])];
   event.IsCut = entry.IsCut;
-  setAuthor(event, author(Stamp.AccessorID, Index));
+  const person = subjectOfAccessor(Stamp.AccessorID);
+  if (person === undefined) setAuthor(event, author(Stamp.AccessorID, Index));
+  else [event.AccessorID, event.Author] = ["", person];
   event.subject = `${Kind}/${ID}`;
   return event;
 }

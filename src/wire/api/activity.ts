@@ -16,6 +16,7 @@ const selectors = {
   "hide-sequence-keys": flag(
     "Leaves out sequence keys, such as queue items, unless a word of `search` occurs in the key.",
   ),
+  "hide-logins": flag("Leaves out logins, unless a word of `search` selects them."),
   since: time("Selects events at or after this RFC 3339 time."),
   until: time("Selects events before this RFC 3339 time."),
 } as const;
@@ -47,6 +48,8 @@ export const activityApi = area("Activity", introduction, {
         "X-Proconsul-History": ({ IsComplete }) => (IsComplete ? "on" : "mixed-cluster"),
         "X-Proconsul-Total-Count": "Total",
         "X-Proconsul-Hidden-Count": ({ Hidden }) => (Hidden === 0 ? undefined : String(Hidden)),
+        "X-Proconsul-Hidden-Logins": ({ HiddenLogins }) =>
+          HiddenLogins === 0 ? undefined : String(HiddenLogins),
         "X-Proconsul-Next": ({ Next }) => encodeURIComponent(Next) || undefined,
       },
     }),

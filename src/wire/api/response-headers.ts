@@ -62,6 +62,7 @@ const responseHeaders: Readonly<Record<string, ResponseHeader>> = {
   },
   "X-Proconsul-Total-Count": { type: "integer", description: "Results on all pages.", parameters: ["after"] },
   "X-Proconsul-Hidden-Count": { type: "integer", description: "Events of sequence keys that were left out." },
+  "X-Proconsul-Hidden-Logins": { type: "integer", description: "Logins that were left out." },
   "X-Proconsul-History": { type: "string", description: "State of the recording.", operations: [keyRead] },
   "X-Proconsul-Purge-Index": {
     type: "integer",

@@ -58,6 +58,7 @@ const stampFields = {
 interface StampFlags {
   readonly KeepsAttempts?: boolean | undefined;
   readonly Lists?: boolean | undefined;
+  readonly Inherits?: boolean | undefined;
 }
 
 /**
@@ -70,6 +71,8 @@ export const ChangeStamp = struct("ChangeStamp", {
   KeepsAttempts: rare(bool),
   /** No Raft peer is below `features.bareChanges`. No history stores this flag. */
   Lists: rare(bool),
+  /** A token's entry in the timeline includes the defaults of its namespace. No history stores this flag. */
+  Inherits: rare(bool),
 }) as StructCodec<StructValue<typeof stampFields> & StampFlags>;
 export type ChangeStamp = Infer<typeof ChangeStamp>;
 

@@ -2,9 +2,10 @@
 import type { Infer } from "../schema/codec.ts";
 import { list, map, ptr } from "../schema/collections.ts";
 import { str, uint, bool } from "../schema/scalars.ts";
-import { struct, field } from "../schema/struct.ts";
+import { struct, field, type StructCodec } from "../schema/struct.ts";
 import { instantMs } from "../schema/time.ts";
 import { AclLink, AclPolicy } from "../structs/acl.ts";
+import { stampMember, type Stamped } from "../structs/activity/records.ts";
 import { raftIndex, queryOptions, queryMeta } from "../structs/common.ts";
 
 const optional = { omitEmptyJson: true, omitEmptyWire: true } as const;
@@ -53,8 +54,13 @@ export const NamespaceCommand = struct("NamespaceCommand", {
   Namespace,
   /** Stored in a namespace that the command creates. */
   Policy: field(ptr(AclPolicy), optional),
-});
-export type NamespaceCommand = Infer<typeof NamespaceCommand>;
+  ...stampMember,
+}) as StructCodec<NamespaceCommand>;
+export type NamespaceCommand = Stamped<{
+  readonly Op: string;
+  readonly Namespace: Namespace;
+  readonly Policy: AclPolicy | null;
+}>;
 
 export const NamespaceWriteRequest = struct("NamespaceWriteRequest", {
   Datacenter: str,

@@ -189,6 +189,6 @@ test("seeded token writes keep their results, errors and log commands", async ()
     67 login
     927 proposed
     287 update
-    8938ba3993db7da2"
+    dbab4fb8bb86acb7"
   `);
 });

@@ -25,11 +25,13 @@ export function selectorOf({
   kinds,
   selection,
   hidesSequenceKeys,
+  hidesLogins,
 }: ActivityView): ActivitySelector & { readonly sinceMs: number } {
   return {
     search,
     kinds,
     hidesSequenceKeys,
+    hidesLogins,
     sinceMs: (selection ?? spanOf(range, Date.now())).fromMs,
     untilMs: selection?.toMs,
   };
@@ -46,13 +48,22 @@ export function activityCounts({
   range,
   search,
   hidesSequenceKeys,
+  hidesLogins,
 }: ActivityView): Source<readonly ActivityCount[]> {
-  return polled(`activity counts ${range.name} ${hidesSequenceKeys} ${search}`, (agent, options) =>
-    countActivity(
-      agent,
-      { search, hidesSequenceKeys, stepMs: range.stepMs, sinceMs: spanOf(range, Date.now()).fromMs },
-      options,
-    ),
+  return polled(
+    `activity counts ${range.name} ${hidesSequenceKeys} ${hidesLogins} ${search}`,
+    (agent, options) =>
+      countActivity(
+        agent,
+        {
+          search,
+          hidesSequenceKeys,
+          hidesLogins,
+          stepMs: range.stepMs,
+          sinceMs: spanOf(range, Date.now()).fromMs,
+        },
+        options,
+      ),
   );
 }
 

@@ -60,7 +60,7 @@ export type Run = readonly [ActivityEvent, ...ActivityEvent[]];
 const runMs = 60_000;
 const runLengthMin = 3;
 
-/** Folds neighboring events that say the same of one service, such as the instances of a deployment, and logins. */
+/** Folds neighboring events that say the same of one service, such as the instances of a deployment. */
 export function runsOf(events: readonly ActivityEvent[]): readonly Run[] {
   const runs: [ActivityEvent, ...ActivityEvent[]][] = [];
   for (const event of events) {
@@ -75,6 +75,5 @@ function isRepeat(first: ActivityEvent, next: ActivityEvent): boolean {
   const isSame = (["Kind", "Operation", "ServiceName", "AccessorID"] as const).every(
     (field) => first[field] === next[field],
   );
-  const isFoldable = first.ServiceName !== "" || (first.Operation === "login" && first.Name === next.Name);
-  return isSame && isFoldable && (first.Time ?? 0) - (next.Time ?? 0) < runMs;
+  return isSame && first.ServiceName !== "" && (first.Time ?? 0) - (next.Time ?? 0) < runMs;
 }

@@ -30,6 +30,8 @@ export interface ActivityView {
   readonly selection: TimeSpan | undefined;
   /** True unless the URL has `sequences=shown`. */
   readonly hidesSequenceKeys: boolean;
+  /** True unless `kinds` has `acl`. */
+  readonly hidesLogins: boolean;
   /** Cursor of the page. */
   readonly after: string | undefined;
 }
@@ -47,12 +49,14 @@ export function parseView(query: URLSearchParams, nowMs: number): ActivityView {
   const fitting = ranges
     .slice(1)
     .find((range) => spanOf(range, nowMs).fromMs <= (selection?.fromMs ?? nowMs));
+  const kinds = activityKinds.filter((kind) => query.get("kind")?.split(",").includes(kind));
   return {
     range: ranges.find(({ name }) => name === query.get("range")) ?? fitting ?? week,
     search: query.get("q") ?? "",
-    kinds: activityKinds.filter((kind) => query.get("kind")?.split(",").includes(kind)),
+    kinds,
     selection,
     hidesSequenceKeys: query.get("sequences") !== "shown",
+    hidesLogins: !kinds.includes("acl"),
     after: query.get("after") ?? undefined,
   };
 }

@@ -12,13 +12,14 @@ export function ActivityCommands({
   readonly selector: ActivitySelector & { readonly sinceMs: number };
 }): JSX.Element {
   const target = useTarget();
-  const { kinds = [], search = "", hidesSequenceKeys, sinceMs, untilMs } = selector;
+  const { kinds = [], search = "", hidesSequenceKeys, hidesLogins, sinceMs, untilMs } = selector;
   const selectors = [...kinds.map((kind) => ["kind", kind]), ["since", new Date(sinceMs).toISOString()]];
   if (untilMs !== undefined) selectors.push(["until", new Date(untilMs).toISOString()]);
 
   const flags = selectors.map((pair) => `-${pair.join("=")}` as const);
   const query = new URLSearchParams(search === "" ? selectors : [...selectors, ["search", search]]);
   if (hidesSequenceKeys === true) query.set("hide-sequence-keys", "");
+  if (hidesLogins === true) query.set("hide-logins", "");
 
   const commands = {
     curl: curlCommand(target, `${apiHref("GET /v1/activity")}?${query.toString()}`),

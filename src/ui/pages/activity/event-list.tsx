@@ -11,6 +11,7 @@ import { EventRow } from "./event-row.tsx";
 import { text } from "./text.ts";
 
 const Empty = lazy(async () => (await import("./notes.tsx")).Empty);
+const LoginsNote = lazy(async () => (await import("./notes.tsx")).LoginsNote);
 const SequenceKeysNote = lazy(async () => (await import("./notes.tsx")).SequenceKeysNote);
 
 export function EventList({
@@ -40,6 +41,7 @@ export function EventList({
       {page.hiddenCount > 0 || !view.hidesSequenceKeys ? (
         <SequenceKeysNote hiddenCount={page.hiddenCount} />
       ) : null}
+      {page.hiddenLoginCount > 0 ? <LoginsNote hiddenCount={page.hiddenLoginCount} /> : null}
       <div class="activity-fresh">
         {shown === page ? null : (
           <button type="button" class="main" onClick={release}>
@@ -47,7 +49,7 @@ export function EventList({
           </button>
         )}
       </div>
-      {runs.length === 0 && page.hiddenCount === 0 ? <Empty view={view} /> : null}
+      {runs.length === 0 && page.hiddenCount + page.hiddenLoginCount === 0 ? <Empty view={view} /> : null}
       {runs.length === 0 ? null : (
         <ol ref={list} class="card events" aria-label={words.activity}>
           {runs.map((run, at) => (

@@ -66,7 +66,7 @@ export function EventRow({
             {words.before}
           </a>
         ) : null}
-        {AccessorID === "" ? null : (
+        {AccessorID === "" && Author === "" ? null : (
           <span class="event-author" title={`${Author} ${AccessorID}`}>
             {words.by(Author || AccessorID.slice(0, 8))}
           </span>
@@ -104,6 +104,7 @@ function Subject({ event }: { readonly event: ActivityEvent }): JSX.Element {
 const aclTabs: Readonly<Record<string, string>> = { token: "tokens", policy: "policies", role: "roles" };
 
 function routeOf({ Kind, Name, Node, ServiceName, ConfigKind, ACLKind, ID }: ActivityEvent): Route {
+  if (ACLKind === "namespace") return { page: "namespaces" };
   if (Kind === "acl") {
     // A binding rule is shown with its auth method, whose name it has.
     const tab = aclTabs[ACLKind];

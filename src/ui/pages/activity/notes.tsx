@@ -15,6 +15,8 @@ const text = messages({
     shown: "Sequence keys, such as queue items, are included.",
     show: "Show them",
     hide: "Hide them",
+    logins: (count: number) => `Hiding ${plural(count, "login", "logins")}.`,
+    showAcl: "Show access events",
   },
   zh: {
     none: "此时间范围内没有变更记录。",
@@ -24,6 +26,8 @@ const text = messages({
     shown: "已包含顺序键（如队列项）。",
     show: "显示",
     hide: "隐藏",
+    logins: (count: number) => `已隐藏 ${renderCount(count, "zh")} 次登录。`,
+    showAcl: "显示访问控制事件",
   },
 });
 
@@ -37,6 +41,18 @@ export function SequenceKeysNote({ hiddenCount }: { readonly hiddenCount: number
     <p class="toolbar quiet">
       {isHiding ? words.hidden(hiddenCount) : words.shown}
       <a href={router.href({ page: "activity" }, query)}>{isHiding ? words.show : words.hide}</a>
+    </p>
+  );
+}
+
+export function LoginsNote({ hiddenCount }: { readonly hiddenCount: number }): JSX.Element {
+  const words = useText(text);
+  const { router } = useUi();
+  const query = { ...Object.fromEntries(router.query.value), after: "", kind: "acl" };
+  return (
+    <p class="toolbar quiet">
+      {words.logins(hiddenCount)}
+      <a href={router.href({ page: "activity" }, query)}>{words.showAcl}</a>
     </p>
   );
 }

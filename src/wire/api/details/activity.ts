@@ -20,7 +20,11 @@ export const activityDetails = `| \`Kind\` | \`Name\` | \`Operation\` | Needs |
   An unnamed token has its description as \`Name\`; in a stream, only at its deletion.
   The logout or expiry of a login's token is not listed. A secondary datacenter lists its own writes, and the deletions
   of tokens with the \`Cause\` \`replicated\`.
+* The \`Author\` of a \`login\` is its verified subject, up to 256 characters.
+* A change of a namespace's default policies or roles has the \`ACLKind\` \`namespace\`, and is listed in that namespace.
+  The events of its tokens have the same grants, \`default-policy\` and \`default-role\`.
 * Events hold no values or secrets. The \`Index\` of a key's event is the \`?version\` of its new value.
 * \`X-Proconsul-Total-Count\` counts the readable matches. \`X-Proconsul-Next\` is the \`after\` of the next page.
 * \`X-Proconsul-Hidden-Count\` counts the matches that \`?hide-sequence-keys\` left out, if there are any.
+  \`X-Proconsul-Hidden-Logins\` does the same for \`?hide-logins\`.
 * \`X-Proconsul-History\` is \`mixed-cluster\` while an older server may leave changes unrecorded, and otherwise \`on\`.`;

@@ -35,7 +35,7 @@ version per key. Acquiring or releasing a lock, or renewing a TTL, makes none un
 | \`Operation\` | \`set\`, \`revert\`, \`delete\`, \`expire\` (the key's TTL ran out) or \`session\` (deleted with its session) |
 | \`Time\` | the leader's clock; absent for a value that is older than the history |
 | \`AccessorID\` | the token's accessor ID; absent without ACLs, and if the servers made the change |
-| \`Author\` | that token's name, or else, for a reader with \`acl:read\`, its description or identity; absent once the activity timeline has dropped a deleted token, or if it is neither in this namespace nor in \`default\` |
+| \`Author\` | that token's name, or else, for a reader with \`acl:read\`, its login's subject, description or identity; absent once the activity timeline has dropped a deleted token, or if it is neither in this namespace nor in \`default\` |
 | \`Deleted\` | \`true\` if the key did not exist after the change |
 | \`Flags\`, \`Size\` | the flags, and the size of the value in bytes |
 | \`Value\` | Base64; only with \`version\` or \`values\`, and absent if empty |

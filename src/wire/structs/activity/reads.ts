@@ -48,6 +48,8 @@ export const ActivityRequest = struct("ActivityRequest", {
   Step: uint,
   /** Leaves out the sequence keys that no word of `Search` occurs in. An older server ignores it. */
   ...sparse({ HidesSequenceKeys: bool }),
+  /** Leaves out logins, unless `Search` has a word that selects. An older server ignores it. */
+  ...sparse({ HidesLogins: bool }),
   ...queryOptions,
 });
 export type ActivityRequest = Infer<typeof ActivityRequest>;
@@ -61,8 +63,8 @@ export const ActivityPage = struct("ActivityPage", {
   Next: str,
   /** False while an older server may leave changes unrecorded. */
   IsComplete: bool,
-  /** Matches that `HidesSequenceKeys` left out. */
-  ...sparse({ Hidden: uint }),
+  /** Matches that `HidesSequenceKeys` and `HidesLogins` left out. */
+  ...sparse({ Hidden: uint, HiddenLogins: uint }),
   ...queryMeta,
 });
 export type ActivityPage = Infer<typeof ActivityPage>;

@@ -45,7 +45,7 @@ const grantChanges = {
 export const AclRuleChanges = struct("ACLRuleChanges", { ModifyIndex: uint, ...grantChanges });
 export type AclRuleChanges = Infer<typeof AclRuleChanges>;
 
-/** A change of a token, policy, role, auth method or binding rule. It has no secret, and no value of `Config`. */
+/** A change of an ACL object, or of a namespace's defaults. It has no secret, and no value of `Config`. */
 export const AclChange = struct("ACLChange", {
   Index: uint,
   Stamp: ChangeStamp,

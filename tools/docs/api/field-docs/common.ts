@@ -74,12 +74,12 @@ From: Previous status of the check.
 Cause: Cause of an automatic removal.
 Output: Output of the check at that moment, or the reason of an override, maintenance or a removal.
 Fields: Names of the fields that an update changed.
-ACLKind: \`token\`, \`policy\`, \`role\`, \`auth-method\` or \`binding-rule\`.
-ID: Accessor ID of the token, name of the auth method, or ID of another ACL object.
+ACLKind: \`token\`, \`policy\`, \`role\`, \`auth-method\`, \`binding-rule\` or \`namespace\`.
+ID: Accessor ID of the token, name of the auth method or namespace, or ID of another ACL object.
 Before: Grants of the ACL object before the change.
 After: Its grants after the change.
 IsCut: Some grants are missing.
-Author: Name of the token that made the change, or with \`acl:read\` its description.
+Author: Name of the token that made the change, or with \`acl:read\` its login's subject or its description.
 
 [ACLGrant]
 Kind: Such as \`policy\`, \`role\`, \`service\`, \`node\`, \`rule\`, \`selector\` or \`expires\`.
