@@ -161,10 +161,11 @@ async function explain(name: string, kinds: readonly string[], options: RunOptio
 
 describe("the name", () => {
   test("resolves", async () => {
-    expect(await explain("web", [])).toStartWith(
-      "web.service.consul. (A) resolves: NOERROR\n    A 192.0.2.1\n",
+    expect(await explain("v1.web.service.consul", [])).toBe(
+      "v1.web.service.consul. (A) resolves: NOERROR\n    A 192.0.2.1\n\n" +
+        "Name:  service web, tag v1, namespace default, datacenter dc1\nMatch: 1 instance\n",
     );
-    expect(await explain("Ext.node.consul", [])).toContain("resolves");
+    expect(await explain("Ext.node.consul", [])).toEndWith("Match: the node ext\n");
     expect((await run("_web._v1.service.consul")).stdout).toContain(
       "(SRV) resolves: NOERROR\n    SRV 1 1 80 ext.node.dc1.consul.\n",
     );
@@ -174,11 +175,12 @@ describe("the name", () => {
     ["web.services.consul", "invalid-name", "NXDOMAIN"],
     ["web.service.consol", "outside-domain", "REFUSED"],
     ["web.service.dc9.consul", "unknown-datacenter", "the datacenter dc9"],
+    ["web.service.dc9.consul", "unknown-datacenter", "does not resolve: NXDOMAIN"],
     ["v2.web.service.consul", "wrong-tag", "Existing tags: v1"],
     ["http.port.web.service.consul", "wrong-tag", "tag or port"],
-    ["paymnets", "misspelt", "Did you mean payments?\nNext:  Query payments.service.dc1.dc.consul."],
-    ["exd.node.consul", "misspelt", "Did you mean ext?"],
-    ["nothing", "not-registered", "no record of it since 2"],
+    ["paymnets", "misspelt", "A similar name is payments.\nNext:  Query payments.service.dc1.dc.consul."],
+    ["exd.node.consul", "misspelt", "A similar name is ext."],
+    ["nothing", "not-registered", "No service named nothing was found."],
     ["nothing", "not-registered", "Negative TTL: 7s"],
     ["web.connect.consul", "not-found", "connect lookup of web"],
     ["web.service.east.peer.consul", "not-found", "from the peer east"],
@@ -192,6 +194,38 @@ describe("the name", () => {
     ["-type=MX web", 'Invalid type "MX"'],
   ])("%s is an error", async (line, text) => {
     expect(await run(line)).toMatchObject({ exit: 1, stdout: "", stderr: expect.stringContaining(text) });
+  });
+
+  test.each([
+    "http://web.service.consul",
+    "web.service.consul:8080",
+    "web.service.consul/health",
+    "web.service.consul:80/health",
+    "jdbc:postgresql://me:hunter2@web.service.consul:5432/db?ssl",
+    "web.service.consul\t",
+  ])("%j is refused with the host to use", async (name) => {
+    expect(await run(name)).toMatchObject({
+      exit: 1,
+      stdout: "",
+      stderr: expect.stringMatching(/^NAME must be [^.]*\. Use: web\.service\.consul\n$/u),
+    });
+  });
+
+  test("may have a tag with a colon or a slash", async () => {
+    expect((await run("a:b/c.web.service.consul")).stdout).toContain("service web, tag a:b/c,");
+  });
+
+  test("has a dot, is the ID of an instance, or begins the ID of a node", async () => {
+    await register("billing.v2", { Service: { ID: "primary-1" } });
+    await root.json("PUT catalog/register", {
+      Node: "other",
+      Address: "192.0.2.9",
+      ID: "dbdbdb1e-7a43-4b8e-9d21-3c6e8f0a1b57",
+    });
+    await replicated();
+    expect(await explain("billing.v2.service.consul", ["dotted-name"])).toContain("billing.v2 is registered");
+    expect(await explain("primary-1", ["instance-id"])).toContain("an instance of the service billing.v2");
+    expect(await explain("dbdbdb.node.consul", [])).toContain("the node other, whose ID begins with dbdbdb");
   });
 
   test("is in another namespace, where the suggested one resolves", async () => {
@@ -228,6 +262,22 @@ describe("the name", () => {
     expect((await run("-type=aaaa six")).stdout).toContain("AAAA 2001:db8::1");
     await register("alias", { Service: { Address: "gone.service.consul" } });
     expect(await explain("alias", ["dangling-alias"])).toContain("troubleshoot dns gone.service.consul.");
+    await register("outer", { Service: { Address: "db.example" } });
+    expect(await run("outer")).toMatchObject({
+      exit: 0,
+      stdout: expect.stringContaining("has no address for that name.\nNext:  dig db.example.\n"),
+    });
+  });
+
+  test("has more records than UDP or a_record_limit allow", async () => {
+    for (const at of [1, 2, 3, 4, 5])
+      await register("five", { Service: { ID: `f${at}`, Address: `192.0.2.${at}` } });
+    expect(await explain("five", [])).toContain(
+      "Match: 5 instances\nNote:  A UDP query without EDNS gets 3 of these 5",
+    );
+    await configure({ dns_config: { a_record_limit: 2 } });
+    expect(await explain("five", [])).toEndWith("dns_config.a_record_limit, which is 2.\n");
+    await configure({});
   });
 });
 
@@ -238,8 +288,8 @@ describe("an instance", () => {
       Check: { ServiceID: "db", Output: "disk \u001B[2J full\nsecond line" },
     });
     expect(await explain("db.service.team.ns.consul", ["unhealthy"])).toContain(
-      "Cause: A failing check excludes db on ext. Check c: disk  [2J full\n" +
-        "Next:  Repair the instance. See all its checks: proconsul health service -datacenter=dc1 -namespace=team db\n",
+      "Cause: The failing check c excludes db on ext: disk  [2J full\n" +
+        "Next:  proconsul health service -datacenter=dc1 -namespace=team db\n",
     );
   });
 
@@ -247,10 +297,52 @@ describe("an instance", () => {
     await register("half", { Check: { CheckID: "half", ServiceID: "half" } });
     await register("half", { Service: { ID: "half-2", Address: "192.0.2.2" } });
     expect(await explain("half", ["unhealthy"])).toMatch(
-      /resolves.*\nNote: {2}A failing check excludes half on/su,
+      /resolves.*\nNote: {2}The failing check half excludes half on/su,
     );
     await root.json("PUT health/floor/half", { MinHealthyPercent: 100 });
     expect(await explain("half", [])).toContain("A 192.0.2.1\n    A 192.0.2.2\n");
+  });
+
+  test("is named with what omits it: a check, its node's check or a setting", async () => {
+    const warning = { CheckID: "a-slow", ServiceID: "m1", Status: "warning" };
+    await register("mixed", { Service: { ID: "m1" }, Check: warning });
+    await register("mixed", {
+      Service: { ID: "m2" },
+      Check: { ...warning, CheckID: "b-slow", ServiceID: "m2" },
+    });
+    await register("mixed", { Service: { ID: "m2" }, Check: { CheckID: "c-down", ServiceID: "m2" } });
+    await register("mixed", { Node: "full", Service: { ID: "m3" }, Check: { CheckID: "disk" } });
+    await register("mixed", { Service: { ID: "m4" } });
+    await configure({ dns_config: { only_passing: true } });
+    const text = await explain("mixed", ["unhealthy", "unhealthy", "unhealthy"]);
+    await configure({});
+    expect(text.split("\n").slice(4)).toEqual([
+      "Match: 4 instances",
+      "",
+      "Note:  dns_config.only_passing excludes m1 on ext, since the check a-slow has the status warning.",
+      "Note:  The failing check c-down excludes m2 on ext.",
+      "Note:  The failing node's check disk excludes m3 on full.",
+      "Next:  proconsul health service -datacenter=dc1 mixed",
+      "",
+    ]);
+  });
+
+  test("is only counted beyond the first hundred", async () => {
+    await register("many", { Node: "down", Check: { CheckID: "power" } });
+    for (const first of [100, 200]) {
+      const instance = (_: unknown, at: number): object => ({
+        Service: { Verb: "set", Node: "down", Service: { ID: `m${first + at}`, Service: "many" } },
+      });
+      await root.json("PUT txn", Array.from({ length: 51 }, instance));
+    }
+    await replicated();
+    const text = await explain(
+      "many",
+      Array.from({ length: 100 }, () => "unhealthy"),
+    );
+    expect(text).toContain(
+      "m247 on down.\nCause: The failing node's check power excludes m248 on down and 3 more.",
+    );
   });
 
   test("is in maintenance", async () => {
@@ -274,7 +366,9 @@ describe("an instance", () => {
     // The leader may reap the node at any time, since gossip does not know it.
     await until("the node is named", async () => {
       await register("lost", { Node: "dead", Check: { CheckID: "serfHealth" } });
-      return (await run("lost")).stdout.includes("NXDOMAIN\n\nCause: A failed node excludes lost on dead");
+      return (await run("lost")).stdout.includes(
+        "\nCause: The failing node's check serfHealth excludes lost on dead",
+      );
     });
     expect(await dig("lost.service.consul")).toMatchObject({ Rcode: "NXDOMAIN" });
   });
@@ -284,18 +378,14 @@ describe("an instance", () => {
     await root.json("PUT catalog/deregister", { Node: "ext", ServiceID: "retired" });
     await replicated();
     expect(await explain("retired", ["deregistered"])).toMatch(
-      /retired on ext, was deregistered by .*, at 2/u,
+      /retired on ext was deregistered by .*, at 2/u,
     );
   });
 
-  test("was registered again under another name", async () => {
+  test("was registered again under another name, which is no deletion", async () => {
     await register("former", { Service: { ID: "kept" } });
-    await register("former");
-    await root.json("PUT catalog/deregister", { Node: "ext", ServiceID: "former" });
     await register("successor", { Service: { ID: "kept" } });
-    expect(await explain("former", ["deregistered"])).toContain(
-      "kept on ext, was registered again as the service successor by",
-    );
+    expect(await explain("former", ["not-registered"])).not.toContain("successor");
   });
 
   test("was deregistered before a page of other events, or before a restore", async () => {
@@ -315,9 +405,7 @@ describe("an instance", () => {
       },
     });
     expect(await explain("shop", ["deregistered"], after(event(2, "shop-worker")))).toContain("shop on n");
-    expect(await explain("shop", ["not-registered"], after(event(2, "s1", "restore")))).toContain(
-      "A snapshot was restored at 2026-01-02T00:00:00Z. The timeline has no record of it since 2026-01-02T",
-    );
+    await explain("shop", ["not-registered"], after(event(2, "s1", "restore")));
   });
 
   test("was reaped", async () => {
@@ -334,12 +422,13 @@ describe("an instance", () => {
     const { AccessorID } = await owner.json("GET acl/token/self");
     await new ApiCaller({ httpUrl: servers[0]?.url ?? "" }, secret).json(`DELETE acl/token/${AccessorID}`);
     await owner.json("PUT agent/service/register", { Name: "late" });
-    expect(await explain("late", ["registration-refused"])).toContain(
-      "the servers refused its registration: ACL not found",
+    expect(await explain("late", ["registration-refused", "not-registered"])).toContain(
+      "the servers refused its last sync: ACL not found",
     );
-    await explain("elsewhere", ["not-registered", "registrations-denied"]);
-    await root.json("PUT agent/service/deregister/late");
     await explain("elsewhere", ["not-registered"]);
+    await register("late", { Check: { CheckID: "late", ServiceID: "late" } });
+    await explain("late", ["registration-refused", "unhealthy"]);
+    await root.json("PUT agent/service/deregister/late");
   });
 });
 
@@ -359,23 +448,13 @@ describe("a prepared query", () => {
     await explain(`${Name}.query.consul`, kinds);
   });
 
-  test.each([
-    ["q-named", { Datacenters: ["dc2"] }],
-    ["q-nearest", { NearestN: 1 }],
-    ["q-targets", { Targets: [{ Datacenter: "dc2" }] }],
-  ])("%s has the causes of its failover", async (Name, Failover) => {
-    await root.json("POST query", { Name, Service: { Service: "remote", Failover } });
+  test("with a failover has only the causes of its own service", async () => {
+    await root.json("POST query", {
+      Name: "q-far",
+      Service: { Service: "remote", Failover: { Datacenters: ["dc2"] } },
+    });
     await replicated();
-    const Causes = [{ Kind: "maintenance", ServiceID: "remote", Node: "far" }];
-    const intercept = (target: string): FakeReply | undefined => {
-      if (target.startsWith("/v1/catalog/datacenters")) return { body: '["dc1","dc2"]' };
-      if (target.includes("remote.service.dc2"))
-        return { body: JSON.stringify({ Datacenter: "dc2", Causes }) };
-      return target.startsWith("/v1/catalog/services?dc=dc2") ? { body: '{"remote":[]}' } : undefined;
-    };
-    expect(await explain(`${Name}.query.consul`, ["query-empty", "maintenance"], { intercept })).toContain(
-      "Failover to remote.service.dc2.dc.consul. Maintenance mode excludes remote on far",
-    );
+    expect(await explain("q-far.query.consul", ["query-empty", "not-registered"])).not.toContain("dc2");
   });
 
   test("has a token that was deleted", async () => {

@@ -28,6 +28,7 @@ export interface Evidence {
 }
 
 const tagsMax = 20;
+const omissionsMax = 100;
 
 export function cause(Kind: DnsCauseKind, fields: Partial<DnsCause> = {}): DnsCause {
   return DnsCause.make({ ...fields, Kind });
@@ -43,7 +44,8 @@ export function* findCauses(evidence: Evidence): SlicedWork<readonly DnsCause[]>
   const causes = yield* excludedInstances(evidence);
   const failure = failureOf(evidence);
   if (failure !== undefined) causes.unshift(failure);
-  if (!resolves(settings, caller) && caller.reads[0]?.error === undefined) {
+  const hasRecord = caller.response.answers.some(({ data }) => data.kind !== "CNAME");
+  if (!hasRecord && caller.reads[0]?.error === undefined) {
     causes.push(...(yield* emptyCauses(evidence)));
   }
 
@@ -84,7 +86,10 @@ function failureOf(evidence: Evidence): DnsCause | undefined {
 }
 
 /** Returns the instances that the name selects, healthy or not. */
-function* selected({ lookup }: Evidence, { reads }: Run): SlicedWork<readonly CheckServiceNode[]> {
+export function* selected(
+  { lookup }: Pick<Evidence, "lookup">,
+  { reads }: Run,
+): SlicedWork<readonly CheckServiceNode[]> {
   const lookups = lookup.kind === "role" ? reads : reads.slice(0, 1);
   const instances = yield* concatSliced(lookups.map(markKeptAsPassing));
   if (lookup.kind === "role") {
@@ -104,7 +109,7 @@ function* servedIds(evidence: Evidence, run: Run): SlicedWork<ReadonlySet<string
   return ids;
 }
 
-/** Returns one cause for each kind of exclusion, with the first of its instances. */
+/** Returns a cause for each omission of an instance. The last of a kind also counts those beyond the limit. */
 function* excludedInstances(evidence: Evidence): SlicedWork<DnsCause[]> {
   const { settings, caller, uncached } = evidence;
   const healthy = yield* servedIds(evidence, caller);
@@ -112,19 +117,22 @@ function* excludedInstances(evidence: Evidence): SlicedWork<DnsCause[]> {
   yield* forEachSliced(yield* selected(evidence, uncached), (one) => visible.add(instanceId(one)));
   const isComparable = uncached.reads[0]?.error === undefined;
 
-  const byKind = new Map<DnsCauseKind, DnsCause>();
+  const byKind = new Map<DnsCauseKind, DnsCause[]>();
   const add = (kind: DnsCauseKind, { Node, Service }: CheckServiceNode, check?: HealthCheck): void => {
-    const first =
-      byKind.get(kind) ??
+    const causes = byKind.getOrInsert(kind, []);
+    const last =
+      causes.splice(omissionsMax - 1)[0] ??
       cause(kind, {
         Node: Node?.Node ?? "",
         Namespace: Service?.Namespace ?? "",
         Service: Service?.Service ?? "",
         ServiceID: Service?.ID ?? "",
         CheckID: check?.CheckID ?? "",
+        CheckStatus: check?.Status ?? "",
+        IsNodeCheck: check?.ServiceID === "",
         Detail: check === undefined ? "" : check.Output || check.Notes,
       });
-    byKind.set(kind, { ...first, Count: first.Count + 1 });
+    causes.push({ ...last, Count: last.Count + 1 });
   };
 
   // A prepared query returns its instances in random order.
@@ -133,9 +141,11 @@ function* excludedInstances(evidence: Evidence): SlicedWork<DnsCause[]> {
     if (isComparable && !visible.has(instanceId(one))) add(tokenKind(evidence), one);
     if (healthy.has(instanceId(one))) return;
     const failing = (one.Checks ?? []).filter((check) => !isHealthy([check], settings.onlyPassing));
-    for (const [kind, [check]] of Map.groupBy(failing, kindOfCheck)) add(kind, one, check);
+    for (const [kind, checks] of Map.groupBy(failing, kindOfCheck)) {
+      add(kind, one, checks.find(({ Status }) => Status === "critical") ?? checks[0]);
+    }
   });
-  return [...byKind.values()];
+  return [...byKind.values()].flat();
 }
 
 const byInstanceId = (a: CheckServiceNode, b: CheckServiceNode): number =>
@@ -147,7 +157,7 @@ function kindOfCheck(check: HealthCheck): DnsCauseKind {
   return isMaintenanceCheck(check.CheckID) ? "maintenance" : "unhealthy";
 }
 
-/** Explains a lookup that succeeded, but gave even the caller no record. */
+/** Explains a lookup that succeeded, but gave even the caller no record other than an alias. */
 function* emptyCauses(evidence: Evidence): SlicedWork<readonly DnsCause[]> {
   const { lookup, caller } = evidence;
   const { answers, rcode: code } = caller.response;

@@ -12,6 +12,7 @@ import { ProconsulError } from "../../lib/errors.ts";
 import { unpackIp } from "../../lib/ip.ts";
 import { DnsExplanation } from "../../wire/dns/explanation.ts";
 import {
+  blankQuery,
   classInternet,
   rcode,
   rcodeName,
@@ -21,10 +22,11 @@ import {
 } from "../../wire/dns/message.ts";
 import { fullName, isEncodable } from "../../wire/dns/name.ts";
 import type { Rpc } from "../../wire/rpc/method.ts";
+import { trim } from "../answers/trim.ts";
 import type { DnsServer } from "../dns-server.ts";
 import { parseLookup, type Lookup } from "../lookup.ts";
 import { domainOf, isInDomain, type DnsSettings } from "../settings.ts";
-import { cause, findCauses, resolves, type Evidence } from "./causes.ts";
+import { cause, findCauses, resolves, selected, type Evidence } from "./causes.ts";
 import { narrowedRpc, readsAll, requireTarget, type Target } from "./disclosure.ts";
 import { recordRun, type Run } from "./run.ts";
 
@@ -88,15 +90,28 @@ export async function explainName(
     ...target,
     ...(await describeToken(deps, authorizer)),
     Namespace: namespaceText(target.Namespace),
+    Tag: lookup.kind === "service" ? lookup.tag : "",
+    Instances: (await deps.clock.slicer.run(selected({ lookup }, runs.caller))).length,
+    Node: first?.node ?? "",
     Resolves: resolves(settings, runs.listener),
     Rcode: rcodeName(response.rcode),
     Answers: response.answers.map(recordText).toSorted(),
+    ...limitsOf(settings, runs.listener),
     NegativeTTL: response.authority.find(({ data }) => data.kind === "SOA")?.ttl ?? 0,
     IsPartial:
       first !== undefined &&
+      (first.error === undefined || isDenial(first.error)) &&
       !readsAll({ ...request, hasAcls: deps.access !== undefined }, first, settings.datacenter),
     Causes: deps.addresses.length === 0 ? [cause("no-listener"), ...causes] : causes,
   };
+}
+
+function limitsOf(settings: DnsSettings, { response }: Run): Record<"UDPAnswers" | "RecordLimit", number> {
+  const { udpAnswerLimit, compression: compress, aRecordLimit = 0 } = settings;
+  const { questions, answers } = response;
+  const udp = trim({ ...blankQuery, questions }, response, { network: "udp", udpAnswerLimit, compress });
+  const isLimited = answers[0]?.data.kind !== "SRV" && answers.length === aRecordLimit;
+  return { UDPAnswers: udp.message.answers.length, RecordLimit: isLimited ? aRecordLimit : 0 };
 }
 
 async function resolveThrice(

@@ -321,7 +321,11 @@ export const dnsApi = keylessArea(
         summary:
           "Resolves a name as this agent's DNS server does, and reports why it fails or lacks instances.",
         details: `It also needs read access to the service, node or prepared query that the name refers to. Instances that the token
-may not read count as absent. Reverse lookups, and names that go to a recursor, get status 400.`,
+may not read count as absent. Reverse lookups, and names that go to a recursor, get status 400.
+
+\`Instances\` counts the instances that match, healthy or not, and \`Node\` is the node that matches. \`UDPAnswers\` counts the
+records that a query without EDNS gets. \`RecordLimit\` is \`a_record_limit\`, if the answer has reached it. \`Causes\` has up to
+100 omissions of each kind, and the \`Count\` of the last includes the rest.`,
         permissions: ["agent:read"],
         tenancy: "cluster",
         query: {

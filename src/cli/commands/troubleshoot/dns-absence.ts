@@ -1,8 +1,7 @@
-/** Finds out why the catalog lacks a service or a node. Skips what the token may not read. */
+/** Looks for traces of a service or a node that the catalog lacks. Skips what the token may not read. */
 import { agentServices } from "../../../client/agent/agent.ts";
 import { catalogDatacenters, catalogNodes, catalogServices } from "../../../client/catalog/catalog.ts";
 import { readNamespacedServices } from "../../../client/namespaces/namespaces.ts";
-import { diagnoseQuorum } from "../../../client/operator/diagnose.ts";
 import { readActivityPages, type ActivityEvent } from "../../../client/watch/activity.ts";
 import { originalText } from "../../../domain/errors/match.ts";
 import { namespaceText } from "../../../domain/namespaces.ts";
@@ -19,101 +18,69 @@ const eventsMax = 20_000;
 export async function findAbsence(inquiry: Inquiry): Promise<readonly Finding[]> {
   const { Lookup, Subject, Peer } = inquiry.lookup;
   if (Peer !== "" || (Lookup !== "service" && Lookup !== "node")) {
-    const Fact =
-      Peer === ""
-        ? `The ${Lookup} lookup of ${Subject} finds nothing.`
-        : `Nothing named ${Subject} is imported from the peer ${Peer}.`;
+    const Fact = `The ${Lookup} lookup of ${Subject} finds nothing${Peer && ` from the peer ${Peer}`}.`;
     const Remedy =
       Peer === ""
-        ? `Check that its proxies, gateways or instances are registered: ${inquiry.scopedCommand("catalog services")}`
-        : `Check that the peer exports it: ${inquiry.command("peering read", `-name=${Peer}`)}`;
+        ? inquiry.scopedCommand("catalog services")
+        : inquiry.command("peering read", `-name=${Peer}`);
     return [{ Kind: "not-found", Fact, Remedy }];
   }
 
-  const run = async (
-    searches: readonly ((inquiry: Inquiry) => Promise<readonly Finding[]>)[],
-  ): Promise<readonly Finding[]> =>
-    (await Promise.all(searches.map((search) => orNoAdvice(search(inquiry))))).flatMap(
-      (found) => found ?? [],
-    );
-  // A search cannot select an exact name, nor the former name of an instance.
+  // A search cannot select an exact name.
   const reading = readActivityPages(
     inquiry.client(),
     { kinds: [Lookup, "leader"] },
     { ...stale, limit: eventsMax },
   );
   const events = (await orNoAdvice(reading))?.events ?? [];
-  const timeline = {
-    changes: events.filter(({ Operation }) => ["create", "update", "delete"].includes(Operation)),
-    restore: events.find(({ Operation }) => Operation === "restore"),
-  };
   const searches =
-    Lookup === "node" ? [misspelling] : [localRegistration, otherNamespaces, otherDatacenters, misspelling];
-  const found = [...removal(inquiry, timeline), ...(await run(searches))];
+    Lookup === "node" ? [similarName] : [instanceId, otherNamespaces, otherDatacenters, similarName];
+  const results = await Promise.all(searches.map((search) => orNoAdvice(search(inquiry))));
+  const found = [...removal(inquiry, events), ...results.flatMap((findings) => findings ?? [])];
   if (found.length > 0) return found;
-  return [noRecord(inquiry, timeline), ...(Lookup === "node" ? [] : await run([deniedRegistrations]))];
-}
-
-interface Timeline {
-  /** Newest first. */
-  readonly changes: readonly ActivityEvent[];
-  /** The last restore. It has erased the changes since its snapshot, so earlier ones prove nothing. */
-  readonly restore: ActivityEvent | undefined;
+  const Fact = `No ${Lookup} named ${Subject} was found.`;
+  return [{ Kind: "not-registered", Fact, Remedy: inquiry.scopedCommand(`catalog ${Lookup}s`) }];
 }
 
 const isSubject = ({ lookup }: Inquiry, name: string): boolean =>
   name.toLowerCase() === lookup.Subject.toLowerCase();
-const timeText = ({ Time }: ActivityEvent): string =>
-  Time === undefined ? "an unknown time" : new Date(Time).toISOString().replace(/\.\d+/u, "");
 
-async function localRegistration(inquiry: Inquiry): Promise<readonly Finding[]> {
-  const services = await agentServices(inquiry.client());
-  const refused = services.find(
-    ({ Service, Datacenter, SyncError }) =>
-      isSubject(inquiry, Service) && Datacenter === inquiry.lookup.Datacenter && SyncError !== "",
-  );
-  if (refused === undefined) return [];
-  const Fact = `This agent has ${refused.ID}, but the servers refused its registration: ${originalText(refused.SyncError)}`;
-  return [
-    {
+/** Lists this agent's instances of the service whose last sync the servers refused. */
+export async function findRefusals(inquiry: Inquiry): Promise<readonly Finding[]> {
+  const { Lookup, Peer, Datacenter } = inquiry.lookup;
+  if (Lookup !== "service" || Peer !== "") return [];
+  return (await agentServices(inquiry.client()))
+    .filter((one) => isSubject(inquiry, one.Service) && one.Datacenter === Datacenter && one.SyncError !== "")
+    .map(({ ID, SyncError }) => ({
       Kind: "registration-refused",
-      Fact,
-      Remedy: "Correct that, and register the service again. Its token needs service:write.",
-    },
-  ];
+      Fact: `This agent has ${ID}, but the servers refused its last sync: ${originalText(SyncError)}`,
+      Remedy: "",
+    }));
 }
 
-/** Gossip says which agents have a refused token, but not for which service. */
-async function deniedRegistrations({ client }: Inquiry): Promise<readonly Finding[]> {
-  const { diagnosis } = await diagnoseQuorum(client());
-  return diagnosis.Findings.filter(({ Kind }) => Kind === "registrations-denied").map(({ Kind, Fact }) => ({
-    Kind,
-    Fact: `Its registration may have been refused. ${Fact}`,
-    Remedy: "Run this command against the agents of those nodes, with -http-addr.",
-  }));
-}
+/** Takes the newest event first. A restore erases the changes since its snapshot, so earlier ones prove nothing. */
+function removal(inquiry: Inquiry, events: readonly ActivityEvent[]): readonly Finding[] {
+  const last = events.find(
+    ({ Name, Operation }) => Operation === "restore" || (Operation === "delete" && isSubject(inquiry, Name)),
+  );
+  if (last?.Operation !== "delete") return [];
 
-function removal(inquiry: Inquiry, { changes, restore }: Timeline): readonly Finding[] {
-  const last = changes.find(({ Name, Operation, Fields, Node, ServiceID }, at) => {
-    if (!Fields.includes("Service")) return Operation === "delete" && isSubject(inquiry, Name);
-    const previous = changes.find(
-      (one, other) => other > at && one.ServiceID === ServiceID && one.Node === Node,
-    );
-    return isSubject(inquiry, previous?.Name ?? "");
-  });
-  if (last === undefined || last.Index < (restore?.Index ?? 0)) return [];
-
-  const { Name, Operation, ServiceID, Node, Cause, Output, Author, AccessorID } = last;
-  const what = ServiceID === "" ? `The node ${Node}` : `The last instance, ${ServiceID} on ${Node},`;
-  const verb = Operation === "delete" ? "deregistered" : `registered again as the service ${Name}`;
+  const { Name, ServiceID, Node, Cause, Output, Author, AccessorID, Time } = last;
+  const what = ServiceID === "" ? `The node ${Node}` : `The instance ${ServiceID} on ${Node}`;
   const author = Author || AccessorID;
-  return [
-    {
-      Kind: Cause === "" ? "deregistered" : "reaped",
-      Fact: `${what} was ${Output || (author === "" ? verb : `${verb} by ${author}`)}, at ${timeText(last)}.`,
-      Remedy: `Register it again. See what led to this: ${inquiry.scopedCommand("activity", Name)}`,
-    },
-  ];
+  const time = Time === undefined ? "an unknown time" : new Date(Time).toISOString().replace(/\.\d+/u, "");
+  const Fact = `${what} was ${Output || `deregistered${author && ` by ${author}`}`}, at ${time}.`;
+  const Kind = Cause === "" ? "deregistered" : "reaped";
+  return [{ Kind, Fact, Remedy: inquiry.scopedCommand("activity", Name) }];
+}
+
+async function instanceId({ lookup, client }: Inquiry): Promise<readonly Finding[]> {
+  const filter = `ServiceID == ${JSON.stringify(lookup.Subject)} and ServiceName != ${JSON.stringify(lookup.Subject)}`;
+  return Array.from((await catalogServices(client(), { ...stale, filter })).keys(), (Subject) => ({
+    Kind: "instance-id",
+    Fact: `${lookup.Subject} is the ID of an instance of the service ${Subject}.`,
+    Remedy: `Query ${dnsName({ ...lookup, Subject })}`,
+  }));
 }
 
 async function otherNamespaces(inquiry: Inquiry): Promise<readonly Finding[]> {
@@ -146,38 +113,20 @@ async function otherDatacenters(inquiry: Inquiry): Promise<readonly Finding[]> {
   return (await Promise.all(others.map(search))).flat();
 }
 
-async function misspelling(inquiry: Inquiry): Promise<readonly Finding[]> {
+async function similarName(inquiry: Inquiry): Promise<readonly Finding[]> {
   const { lookup, client } = inquiry;
   const names =
     lookup.Lookup === "node"
       ? (await catalogNodes(client(), stale)).map(({ Node }) => Node)
-      : (await catalogServices(client(), stale)).keys();
-  const near = suggestWord(lookup.Subject, names);
-  if (near === undefined) return [];
-  if (isSubject(inquiry, near)) {
-    const Fact = `${near} is registered, but your token may read none of its instances.`;
-    return [{ Kind: "unreadable", Fact, Remedy: "Repeat this command with a token that has node:read." }];
+      : [...(await catalogServices(client(), stale)).keys()];
+  const dotted = names.find((name) => name.toLowerCase() === `${lookup.Tag}.${lookup.Subject}`.toLowerCase());
+  if (dotted !== undefined) {
+    const Fact = `The service ${dotted} is registered, but DNS reads the part before its last dot as a tag.`;
+    return [{ Kind: "dotted-name", Fact, Remedy: "Rename the service, or give it a prepared query." }];
   }
-  const Fact = `No ${lookup.Lookup} is named ${lookup.Subject}. Did you mean ${near}?`;
-  return [{ Kind: "misspelt", Fact, Remedy: `Query ${dnsName({ ...lookup, Subject: near })}` }];
-}
 
-/** The timeline is bounded, so it cannot prove that a name was never registered. */
-function noRecord(inquiry: Inquiry, { changes, restore }: Timeline): Finding {
-  const {
-    lookup: { Lookup, Subject },
-    scopedCommand,
-  } = inquiry;
-  const seen = changes.find(({ Name }) => isSubject(inquiry, Name)) ?? changes.at(-1);
-  const since = (restore?.Index ?? 0) > (seen?.Index ?? 0) ? restore : seen;
-  const restored = restore === undefined ? "" : `A snapshot was restored at ${timeText(restore)}. `;
-  const history =
-    since === undefined
-      ? "No history is available to say whether it was."
-      : `${restored}The timeline has no record of it since ${timeText(since)}.`;
-  return {
-    Kind: "not-registered",
-    Fact: `No ${Lookup} named ${Subject} is registered. ${history}`,
-    Remedy: `Register it. If a program tried, its log or the audit log has the refusal. List what is registered: ${scopedCommand(`catalog ${Lookup}s`)}`,
-  };
+  const near = suggestWord(lookup.Subject, names);
+  if (near === undefined || isSubject(inquiry, near)) return [];
+  const Fact = `No ${lookup.Lookup} named ${lookup.Subject} was found. A similar name is ${near}.`;
+  return [{ Kind: "misspelt", Fact, Remedy: `Query ${dnsName({ ...lookup, Subject: near })}` }];
 }

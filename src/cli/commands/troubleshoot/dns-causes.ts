@@ -1,4 +1,4 @@
-/** Words the causes that the agent finds for a DNS name, each with its next step. */
+/** Words the causes that the agent finds for a DNS name, each with the next step if one follows from it. */
 import { explainAcl } from "../../../client/acl/explain.ts";
 import type { DnsCause, DnsCauseKind, DnsExplanation } from "../../../client/dns/explain.ts";
 import type { HttpClient } from "../../../client/http/http-client.ts";
@@ -11,6 +11,7 @@ import { orNoAdvice } from "../overrides/failures.ts";
 export interface Finding {
   readonly Kind: string;
   readonly Fact: string;
+  /** May be empty. */
   readonly Remedy: string;
 }
 
@@ -42,6 +43,15 @@ function instances({ Count, ServiceID, Node }: DnsCause): string {
 const detail = ({ Detail }: DnsCause): string => (Detail === "" ? "." : `: ${outputSummary(Detail)}`);
 const setToken = ({ command }: Inquiry): string => command("acl set-agent-token", "dns", "SECRET_ID");
 
+/** An older agent sends no status. */
+function excludingCheck(cause: DnsCause): string {
+  const { CheckID, CheckStatus, IsNodeCheck } = cause;
+  const check = `${IsNodeCheck ? "node's check" : "check"} ${CheckID}`;
+  return CheckStatus === "" || CheckStatus === "critical"
+    ? `The failing ${check} excludes ${instances(cause)}${detail(cause)}`
+    : `dns_config.only_passing excludes ${instances(cause)}, since the ${check} has the status ${CheckStatus}${detail(cause)}`;
+}
+
 function hidden({ lookup }: Inquiry, cause: DnsCause): string {
   if (cause.ServiceID !== "") return instances(cause);
   return cause.Node === "" ? lookup.Subject : `the node ${cause.Node}`;
@@ -62,11 +72,11 @@ const wordings: Readonly<Record<Exclude<DnsCauseKind, "not-found">, Wording>> = 
   ],
   "wrong-tag": ({ lookup, scopedCommand }, { Detail }) => [
     `No instance of ${lookup.Subject} has the tag or port in the name. Existing tags: ${Detail || "none"}`,
-    `Correct the name, or the tags of the instances: ${scopedCommand("health service", "-format=json", lookup.Subject)}`,
+    scopedCommand("health service", "-format=json", lookup.Subject),
   ],
   unhealthy: ({ scopedCommand }, cause) => [
-    `A failing check excludes ${instances(cause)}. Check ${cause.CheckID}${detail(cause)}`,
-    `Repair the instance. See all its checks: ${scopedCommand("health service", cause.Service)}`,
+    excludingCheck(cause),
+    scopedCommand("health service", cause.Service),
   ],
   maintenance: ({ scopedCommand }, cause) => [
     `Maintenance mode excludes ${instances(cause)}${detail(cause)}`,
@@ -76,10 +86,7 @@ const wordings: Readonly<Record<Exclude<DnsCauseKind, "not-found">, Wording>> = 
     `A drain excludes ${instances(cause)}${detail(cause)}`,
     `End it with "services undrain". See who set it: ${scopedCommand("services overrides", `-name=${cause.Service}`)}`,
   ],
-  "node-failed": ({ command }, cause) => [
-    `A failed node excludes ${instances(cause)}: its agent does not respond to gossip.`,
-    `Restart the agent of ${cause.Node}, or repair its network: ${command("members", "-status=failed")}`,
-  ],
+  "node-failed": ({ command }, cause) => [excludingCheck(cause), command("members", "-status=failed")],
   "token-missing": (inquiry, cause) => [
     `The agent has no ACL token for DNS, and the anonymous token may not read ${hidden(inquiry, cause)}.`,
     `Create a token with service:read and node:read, and set it: ${setToken(inquiry)}`,
@@ -94,11 +101,11 @@ const wordings: Readonly<Record<Exclude<DnsCauseKind, "not-found">, Wording>> = 
   ],
   "stale-cache": () => [
     "The agent responds from its cache (dns_config.use_cache), and the servers give another result or none.",
-    "The cache follows as soon as the servers respond. If it does not, check the agent's log for RPC errors.",
+    "",
   ],
   "query-missing": ({ lookup }) => [
-    `No prepared query matches ${lookup.Subject}. A query with a session is deleted when that session ends.`,
-    "List the queries with GET /v1/query, and create it with POST /v1/query.",
+    `No prepared query matches ${lookup.Subject}.`,
+    "List the queries with GET /v1/query.",
   ],
   "query-empty": ({ lookup }) => [
     `The prepared query ${lookup.Subject} finds no instance, also with its failover.`,
@@ -108,13 +115,13 @@ const wordings: Readonly<Record<Exclude<DnsCauseKind, "not-found">, Wording>> = 
     `The prepared query ${lookup.Subject} has its own token, which is deleted or expired: ACL not found.`,
     "Replace or clear its Token with PUT /v1/query/ID.",
   ],
-  "dangling-alias": ({ command }, { Detail }) => [
-    `The name is an alias of ${Detail}, which has no address.`,
-    command("troubleshoot dns", Detail),
+  "dangling-alias": ({ lookup, command }, { Detail }) => [
+    `The name is an alias of ${Detail} The agent's answer has no address for that name.`,
+    Detail.endsWith(`.${lookup.Domain}`) ? command("troubleshoot dns", Detail) : `dig ${shellWord(Detail)}`,
   ],
   "no-records": ({ lookup }) => [
     `The name exists, but has no record of the type ${lookup.Type}.`,
-    "Try another -type, such as AAAA for an IPv6 address, or register an address of this family.",
+    "Try another -type, such as AAAA for an IPv6 address.",
   ],
   "no-leader": ({ lookup, command }) => [
     `The agent reaches no leader. ${lookup.Rcode === "SERVFAIL" ? "Lookups fail." : "It responds with stale data."}`,
@@ -135,8 +142,9 @@ export async function describeCause(inquiry: Inquiry, cause: DnsCause): Promise<
   // A newer agent may know more kinds.
   const wording = (wordings as Partial<Record<string, Wording>>)[Kind] ?? wordings["lookup-failed"];
   const [Fact, Remedy] = wording(inquiry, cause);
-  const isHidden = Kind === "token-denied" || Kind === "token-missing";
-  const rule = isHidden ? await orNoAdvice(decidingRule(inquiry, cause)) : undefined;
+  // A rule takes up to two requests, so only the first hidden instance gets one.
+  const hiding = inquiry.lookup.Causes.find((one) => ["token-denied", "token-missing"].includes(one.Kind));
+  const rule = cause === hiding ? await orNoAdvice(decidingRule(inquiry, cause)) : undefined;
   return {
     Kind,
     Fact: rule === undefined ? Fact : `${Fact} ${rule.fact}`,

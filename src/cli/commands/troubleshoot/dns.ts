@@ -1,16 +1,15 @@
-/** Explains why a name does not resolve. */
-import { catalogDatacenters } from "../../../client/catalog/catalog.ts";
+/** Reports what the agent observes when it resolves a name. */
 import { explainDns, type DnsCause, type DnsExplanation } from "../../../client/dns/explain.ts";
 import { queryExplain } from "../../../client/queries/queries.ts";
 import { stringFlag } from "../../../lib/go/flag-table.ts";
 import { shellWord } from "../../../lib/text/shell-word.ts";
 import { clientFlags, clientOf, clientSettings } from "../../client-flags.ts";
-import { defineCommand, orFail, takeArgument, type CommandContext } from "../../command.ts";
+import { CommandFailure, defineCommand, orFail, takeArgument, type CommandContext } from "../../command.ts";
 import { formatFlag, isJsonWanted, printJson } from "../../output/format.ts";
 import { pasteableCommand } from "../../output/pasteable.ts";
 import { printable } from "../health/check-output.ts";
 import { isUnsupported, orNoAdvice } from "../overrides/failures.ts";
-import { findAbsence } from "./dns-absence.ts";
+import { findAbsence, findRefusals } from "./dns-absence.ts";
 import { describeCause, dnsName, type Finding, type Inquiry } from "./dns-causes.ts";
 
 const flags = {
@@ -28,7 +27,8 @@ const answersShownMax = 10;
 export const troubleshootDnsCommand = defineCommand({
   usage: "troubleshoot dns [options] NAME",
   writes: "nothing",
-  about: `Resolves a name as the agent's DNS server does, and explains why it fails or lacks instances.
+  about: `Resolves a name as the agent's DNS server does, and prints how it was parsed, what matched, and what omitted an
+instance.
 
     $ {program} troubleshoot dns web
     $ {program} troubleshoot dns -type=SRV v2.web.service.dc2.consul
@@ -41,6 +41,10 @@ counts as absent.`,
   run: async (context) => {
     const isJson = isJsonWanted(context.flags);
     const name = takeArgument(context.args, "one", "NAME");
+    const host = hostOf(name);
+    const refusal = `NAME must be a host name, not a URL or a name with a port or spaces. Use: ${shellWord(host)}`;
+    if (host !== name) throw new CommandFailure(refusal);
+
     const settings = await clientSettings(context);
     const agent = clientOf(context, { ...settings, namespace: undefined, datacenter: undefined });
     const explain = (one: string): Promise<DnsExplanation> =>
@@ -67,6 +71,14 @@ counts as absent.`,
     return lookup.Resolves ? 0 : unresolvedExitCode;
   },
 });
+
+/** Removes a scheme, a user, a port, a path and outer spaces. A tag may have a colon or a slash, as in `a:b.web`. */
+function hostOf(name: string): string {
+  const text = name.trim();
+  const authority =
+    /^[\w+.:-]+:\/\/(?:[^/]*@)?([^/?#]*)/u.exec(text) ?? /^([^/]*(?:\.[^/]*|:\d+))\//u.exec(text);
+  return (authority?.[1] ?? text).replace(/:\d+$/u, "");
+}
 
 function unsupportedText({ host }: Context, name: string): string {
   return `This agent cannot explain DNS lookups: it runs Consul or an older Proconsul.
@@ -95,56 +107,25 @@ async function findingsOf(
       ? [finding, ...((await orNoAdvice(findBehindQuery(inquiry, inquire))) ?? [])]
       : [finding];
   };
-  return (await Promise.all(inquiry.lookup.Causes.map(describe))).flat();
+  const refusals = orNoAdvice(findRefusals(inquiry)).then((found) => found ?? []);
+  return (await Promise.all([refusals, ...inquiry.lookup.Causes.map(describe)])).flat();
 }
 
-/** Explains the service of a prepared query, also at each failover target that has it. */
+/** Explains the service of a prepared query, but not its failover. */
 async function findBehindQuery(
   { lookup, client }: Inquiry,
   inquire: (name: string) => Promise<Inquiry>,
 ): Promise<readonly Finding[]> {
   const { Service: wanted } = await queryExplain(client(), lookup.Subject, { stale: true });
-  const { Service: Subject, Namespace, Peer, Connect, Failover } = wanted;
-  const home = { ...lookup, Lookup: Connect ? "connect" : "service", Subject, Namespace, Peer };
-  const others = (await catalogDatacenters(client())).filter((name) => name !== lookup.Datacenter);
-  const datacenters = [...others.slice(0, Math.max(0, Failover.NearestN)), ...Failover.Datacenters];
-  const targets = [
-    ...datacenters.map((Datacenter) => ({ Datacenter, Peer: "", Namespace })),
-    ...Failover.Targets,
-  ];
-  const names = new Set(
-    [home, ...targets].map((one) =>
-      dnsName({
-        ...home,
-        Peer: one.Peer,
-        Datacenter: one.Datacenter || home.Datacenter,
-        Namespace: one.Namespace || (one.Peer === "" ? Namespace : ""),
-      }),
-    ),
-  );
-
-  const explain = async (name: string, at: number): Promise<readonly Finding[]> => {
-    const inquiry = await inquire(name);
-    if (at > 0 && inquiry.lookup.Causes.some(({ Kind }) => Kind === "not-found")) return [];
-    const findings = [
-      ...(inquiry.lookup.Resolves ? [queryFilter(lookup, inquiry)] : []),
-      ...(await findingsOf(inquiry, inquire)),
-    ];
-    return at === 0 ? findings : findings.map((one) => ({ ...one, Fact: `Failover to ${name} ${one.Fact}` }));
-  };
-  const found = await Promise.all(
-    [...names].map(async (name, at) => (await orNoAdvice(explain(name, at))) ?? []),
-  );
-  // Drops the advice to query a name that the failover covers.
-  return found.flat().filter(({ Remedy }) => !names.has(Remedy.replace("Query ", "")));
-}
-
-function queryFilter(query: DnsExplanation, { lookup: { Subject }, scopedCommand }: Inquiry): Finding {
-  return {
+  const { Service: Subject, Namespace, Peer, Connect } = wanted;
+  const name = dnsName({ ...lookup, Lookup: Connect ? "connect" : "service", Subject, Namespace, Peer });
+  const inquiry = await inquire(name);
+  const filter = {
     Kind: "query-filter",
-    Fact: `Its service ${Subject} has healthy instances, but the query's Tags, metadata, OnlyPassing or Token exclude them.`,
-    Remedy: `Compare GET /v1/query/${query.Subject}/explain with: ${scopedCommand("health service", Subject)}`,
+    Fact: `Its service resolves as ${name}`,
+    Remedy: `Compare the query with: ${inquiry.scopedCommand("health service", Subject)}`,
   };
+  return [...(inquiry.lookup.Resolves ? [filter] : []), ...(await findingsOf(inquiry, inquire))];
 }
 
 function render(lookup: DnsExplanation, findings: readonly Finding[]): readonly string[] {
@@ -156,16 +137,32 @@ function render(lookup: DnsExplanation, findings: readonly Finding[]): readonly 
     `${Name} (${Type}) ${Resolves ? "resolves" : failure}: ${Rcode}`,
     ...Answers.slice(0, answersShownMax).map((answer) => `    ${answer}`),
     ...(more > 0 ? [`    and ${more} more`] : []),
-    ...findings.flatMap(({ Fact, Remedy }) => [
-      "",
+    ...observations(lookup),
+    ...findings.flatMap(({ Fact, Remedy }, at) => [
+      ...(Remedy === findings[at - 1]?.Remedy ? [] : [""]),
       `${Resolves ? "Note: " : "Cause:"} ${Fact}`,
-      `Next:  ${Remedy}`,
+      ...(Remedy === "" || Remedy === findings[at + 1]?.Remedy ? [] : [`Next:  ${Remedy}`]),
     ]),
     ...(isCacheable
       ? ["", `Negative TTL: ${NegativeTTL}s. Other resolvers may repeat this response for that long.`]
       : []),
-    ...(Resolves && findings.length === 0
-      ? ["", "If a program still fails, check its resolver's forwarding and cache."]
-      : []),
   ];
+}
+
+/** Describes the parsed name, its matches and the limits of the answer. An older agent reports only the name. */
+function observations(lookup: DnsExplanation): readonly string[] {
+  const { Lookup, Subject, Tag, Namespace, Datacenter, Peer } = lookup;
+  const { Instances, Node, Answers, UDPAnswers, RecordLimit } = lookup;
+  const where = Peer === "" ? `datacenter ${Datacenter}` : `peer ${Peer}`;
+  const byId = Node.toLowerCase() === Subject.toLowerCase() ? "" : `, whose ID begins with ${Subject}`;
+  const lines = [
+    Subject !== "" && `Name:  ${Lookup} ${Subject}${Tag && `, tag ${Tag}`}, namespace ${Namespace}, ${where}`,
+    Instances > 0 && `Match: ${Instances} ${Instances === 1 ? "instance" : "instances"}`,
+    Node !== "" && `Match: the node ${Node}${byId}`,
+    RecordLimit > 0 && `Note:  The answer has reached dns_config.a_record_limit, which is ${RecordLimit}.`,
+    UDPAnswers > 0 &&
+      UDPAnswers < Answers.length &&
+      `Note:  A UDP query without EDNS gets ${UDPAnswers} of these ${Answers.length} records. Its limits are dns_config.udp_answer_limit and 512 bytes.`,
+  ].filter((line) => line !== false);
+  return lines.length === 0 ? [] : ["", ...lines];
 }
