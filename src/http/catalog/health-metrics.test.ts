@@ -139,6 +139,16 @@ test("maintenance and drains hide the failures of an instance, its sidecar and i
   expect(leader.read("state.service_health")).toEqual({ maintenance: 1 });
 });
 
+test("a proxy with a name of its own shares the maintenance of its instance", async () => {
+  const world = new World();
+  await world.put("api", "passing");
+  await world.putCheck("n", { CheckID: "_service_maintenance:api", ServiceID: "api" });
+  const Proxy = { DestinationServiceName: "api", DestinationServiceID: "api" };
+  await world.put("api-proxy", "critical", { more: { Kind: "connect-proxy", Proxy } });
+
+  expect((await world.elect()).read("state.service_health")).toEqual({ maintenance: 2 });
+});
+
 test("a sidecar counts for its instance, and is a service of its own only without one", async () => {
   const world = new World();
   for (const node of ["a", "b"]) await world.put("web", "passing", { node });

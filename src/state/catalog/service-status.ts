@@ -110,7 +110,11 @@ export class ServiceTallies {
     for (const instance of services.walkGroup(this.#scope, "byName", foldName(name))) {
       const { node, row } = instance;
       const ofNode = getOrCreate(this.#nodes, node, () => this.#verdict(node, ""));
-      visit(instance, combine(ofNode, this.#verdict(node, row.ID)));
+      // A proxy's alias check fails during the maintenance of its instance.
+      const { DestinationServiceID } = row.Proxy;
+      const ofDestination = DestinationServiceID === "" ? passing : this.#verdict(node, DestinationServiceID);
+      const own = ofDestination.status === "maintenance" ? ofDestination : this.#verdict(node, row.ID);
+      visit(instance, combine(ofNode, own));
       count += 1;
       if (count % instancesPerYield === 0) yield;
     }
