@@ -18,3 +18,26 @@ export function isAllowedMetric(name: string, { allowed, blocked, isDefaultAllow
   if (yes < 0 && no < 0) return isDefaultAllowed;
   return yes > no;
 }
+
+/**
+ * Tests a gauge whose name has `host` after `start`, such as "consul.". Consul matches only that name. Here a rule without
+ * the host blocks it too, unless an allowed prefix says more about the part after the host.
+ */
+export function isAllowedGauge(
+  name: string,
+  rules: FilterRules,
+  { start, host }: { readonly start: string; readonly host: string },
+): boolean {
+  if (!isAllowedMetric(name, rules)) return false;
+  if (host === "") return true;
+
+  const hosted = `${start}${host}.`;
+  const withoutHost = (text: string): string =>
+    text.startsWith(hosted) ? start + text.slice(hosted.length) : text;
+  return isAllowedMetric(withoutHost(name), {
+    allowed: rules.allowed.map(withoutHost),
+    // The first test has settled the prefixes that end before the host.
+    blocked: rules.blocked.filter((prefix) => !start.startsWith(prefix)),
+    isDefaultAllowed: true,
+  });
+}

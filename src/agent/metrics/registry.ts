@@ -7,7 +7,7 @@
 import type { Clock } from "../../lib/clock.ts";
 import { getOrCreate } from "../../lib/collections/get-or-create.ts";
 import type { MetricLabel, Metrics } from "../../lib/metrics.ts";
-import { isAllowedMetric, keepEverything, type FilterRules } from "./filter.ts";
+import { isAllowedGauge, isAllowedMetric, keepEverything, type FilterRules } from "./filter.ts";
 import type { Measurement, MetricKind, MetricSink } from "./sink.ts";
 import { intervalMs, RecentValues, type Gauge, type Interval, type Sample, type Summary } from "./series.ts";
 import { seriesKey, prometheusText, type PlainSeries } from "./prometheus-text.ts";
@@ -103,6 +103,9 @@ export class MetricsRegistry implements Metrics {
     this.#filter = filter;
     this.#forgetLastSeries();
     for (const names of Object.values(this.#names)) names.clear();
+    for (const { gauges } of [this.#current, this.#previous ?? this.#current]) {
+      for (const [key, { name }] of gauges) if (!this.#isAllowed("gauge", name)) gauges.delete(key);
+    }
   }
 
   weighted(times: number, report: () => void): void {
@@ -221,7 +224,7 @@ export class MetricsRegistry implements Metrics {
     const counters = shown(new Map([...this.#declared, ...this.#totals.counters]));
     const plain = this.#options.processSeries?.() ?? [];
     return prometheusText(
-      { gauges: shown(gauges), counters, summaries: shown(this.#totals.samples), plain },
+      { gauges: sorted(gauges), counters, summaries: shown(this.#totals.samples), plain },
       nowMs,
     );
   }
@@ -298,9 +301,15 @@ export class MetricsRegistry implements Metrics {
     const known = names.get(name);
     if (known !== undefined || names.has(name)) return known;
     const fullName = this.#prefixed(kind, name);
-    const allowedName = isAllowedMetric(fullName, this.#filter) ? fullName : undefined;
+    const allowedName = this.#isAllowed(kind, fullName) ? fullName : undefined;
     names.set(name, allowedName);
     return allowedName;
+  }
+
+  #isAllowed(kind: MetricKind, fullName: string): boolean {
+    if (kind !== "gauge") return isAllowedMetric(fullName, this.#filter);
+    const { prefix = "consul", gaugeHost: host = "" } = this.#options;
+    return isAllowedGauge(fullName, this.#filter, { start: prefix === "" ? "" : `${prefix}.`, host });
   }
 
   #prefixed(kind: MetricKind, name: string): string {
