@@ -2,6 +2,7 @@
 import { structuredPatch } from "diff";
 import type { KvVersion } from "../../../client/kv/history.ts";
 import { sameBytes } from "../../../lib/bytes/same-bytes.ts";
+import { printable } from "../health/check-output.ts";
 
 /** Maximum edit distance in lines: diffing takes quadratic time. */
 const editLengthMax = 2_000;
@@ -21,21 +22,17 @@ export function versionTime({ Time }: Pick<KvVersion, "Time">): string {
   return Time === undefined ? "-" : `${new Date(Time).toISOString().slice(0, 19)}Z`;
 }
 
-function label(version: KvVersion | undefined, inline: (text: string) => string): string {
+function label(version: KvVersion | undefined): string {
   if (version === undefined) return "/dev/null";
   const { Version, Operation, Time, Author, AccessorID } = version;
-  const by = inline(Author || AccessorID);
+  const by = printable(Author || AccessorID);
   const when = Time === undefined ? "" : ` at ${versionTime(version)}`;
   return `version ${Version}: ${Operation}${when}${by === "" ? "" : ` by ${by}`}`;
 }
 
-/** Returns the lines of a unified diff. Without `before`, the key did not exist. `inline` escapes an author. */
-export function diffVersions(
-  before: KvVersion | undefined,
-  after: KvVersion,
-  inline: (text: string) => string,
-): readonly string[] {
-  const lines = [`--- ${label(before, inline)}`, `+++ ${label(after, inline)}`];
+/** Returns the lines of a unified diff. Without `before`, the key did not exist. */
+export function diffVersions(before: KvVersion | undefined, after: KvVersion): readonly string[] {
+  const lines = [`--- ${label(before)}`, `+++ ${label(after)}`];
   if (before?.ValueOmitted === true || after.ValueOmitted) return [...lines, "Value not kept"];
   const flags = before?.Flags ?? 0n;
   if (flags !== after.Flags && !after.Deleted) lines.push(`Flags changed from ${flags} to ${after.Flags}`);

@@ -53,6 +53,15 @@ describe("kv history", () => {
     expect(stderr).toContain("turned off");
   });
 
+  test.each(["a", "-diff a", "-deleted"])(
+    "%s prints no control character of an author, even to a pager",
+    async (words) => {
+      const changes = [version(9, "x", { Author: "ev\u001b[31m\u009bil\nx", LastVersion: 7 })];
+      const { stdout } = await run(`history ${words}`, agent({ GET: changes }));
+      expect(stdout).toContain("ev [31m il x");
+    },
+  );
+
   test("-diff shows lines and flags, and only the sizes of binary values", async () => {
     const { stdout } = await run("history -diff a", agent({ versions }));
     expect(stdout.split("\n\n").slice(0, 2)).toEqual([

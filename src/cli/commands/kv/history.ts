@@ -11,6 +11,7 @@ import { boolFlag, optionalUintFlag } from "../../../lib/go/flag-table.ts";
 import { clientFlags, serverFlags, staleOption, tenancyFlags } from "../../client-flags.ts";
 import { connectForList } from "../../list-client.ts";
 import { CommandFailure, defineCommand, orFail, takeArgument, type CommandContext } from "../../command.ts";
+import { printable } from "../health/check-output.ts";
 import { diffVersions, versionTime } from "./diff.ts";
 import { unkeptAdvice } from "./unkept.ts";
 import { writeValue } from "../../output/terminal.ts";
@@ -49,7 +50,7 @@ const isValueKept = ({ Deleted, ValueOmitted }: KvVersion): boolean => !Deleted 
 
 function cells(change: KvChange): readonly string[] {
   const size = change.ValueOmitted ? "not kept" : String(change.Size);
-  return [change.Operation, versionTime(change), change.Author || change.AccessorID || "-", size];
+  return [change.Operation, versionTime(change), printable(change.Author || change.AccessorID) || "-", size];
 }
 
 function versionJson(version: KvVersion, { withValue }: { readonly withValue: boolean }): object {
@@ -119,7 +120,7 @@ function printDiffs(context: Context, key: string, versions: readonly KvVersion[
     Key: key,
     FromVersion: before?.Version ?? 0,
     ToVersion: after.Version,
-    Diff: diffVersions(before, after, context.inline).join("\n"),
+    Diff: diffVersions(before, after).join("\n"),
   }));
   if (isJsonWanted(context.flags)) printJson(context, diffs);
   else context.out(diffs.map(({ Diff }) => Diff).join("\n\n"));
