@@ -72,7 +72,7 @@ class Leader {
         this.#endStep();
         return clock.after(delayMs, fn);
       },
-      slicer: { run, checkpoint: async () => this.#endStep() } as unknown as Slicer,
+      slicer: { run } as unknown as Slicer,
     };
     serviceHealthMetrics(
       { ...context, clock: timed, metrics: new MetricsRegistry(clock) },

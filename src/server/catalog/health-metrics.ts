@@ -75,13 +75,16 @@ export function serviceHealthMetrics(deps: Deps, log: Log): LeaderRoutine {
   return new LeaderRoutine(async (leadership) => {
     const gauges = new GaugeSet(deps.metrics);
     const survey = new HealthSurvey(deps);
+    function* report(): SlicedWork<void> {
+      const measured = yield* survey.measure();
+      yield;
+      yield* gauges.replaceSliced(measured);
+    }
+
     const rounds = leaderController(deps, {
       intervalMs: reportMs,
       settle: async (_, signal) => {
-        const measured = await deps.clock.slicer.run(unlessEnded(survey.measure(), () => signal.aborted));
-        // Keeps the last slice and the update of the registry out of one turn.
-        await deps.clock.slicer.checkpoint();
-        if (measured !== undefined && !signal.aborted) gauges.replace(measured);
+        await deps.clock.slicer.run(unlessEnded(report(), () => signal.aborted));
       },
       failed: (error) => log.warn("failed to measure the health of services", { error: messageOf(error) }),
     });
