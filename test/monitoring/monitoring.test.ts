@@ -52,7 +52,7 @@ test.if(hasTool)(
   "Prometheus accepts the config and alert rules, and each alert fires when expected",
   () => {
     promtool("check", "config", "deploy/monitoring/prometheus.yml");
-    const cases = ["alerts", "days"].map((name) => `test/monitoring/${name}.test.yml`);
+    const cases = ["alerts", "days", "timing"].map((name) => `test/monitoring/${name}.test.yml`);
     promtool("test", "rules", ...cases);
     const fired = cases
       .flatMap((path) => (parse(read(path)) as { tests: readonly RuleTest[] }).tests)
@@ -91,13 +91,27 @@ test.if(hasTool)("the manual's rule fires for a vanished service, and its relabe
     { series: 'consul_service_instances{service="old", status="passing"}', values: "1 0x5" },
     { series: 'consul_service_instances{service="db", status="passing"}', values: "1 0x5" },
     { series: 'consul_service_instances{service="db", status="maintenance"}', values: "0 1x5" },
+    { series: 'consul_service_instances{service="db", exported_namespace="shop"}', values: "1 0x5" },
   ];
-  const exp_alerts = [{ exp_labels: { severity: "warning", service: "old" } }];
+  const exp_alerts = [
+    { exp_labels: { severity: "warning", service: "old" } },
+    { exp_labels: { severity: "warning", service: "db", exported_namespace: "shop" } },
+  ];
   const alert_rule_test = [{ eval_time: "5m", alertname: "ServiceVanished", exp_alerts }];
   const file = join(folder, "vanished.json");
   const tests = [{ interval: "1m", input_series, alert_rule_test }];
   writeFileSync(file, JSON.stringify({ rule_files: [save("groups")], tests }));
   promtool("test", "rules", file);
+});
+
+test("queries that keep namespaces apart also do so if a target's label displaces ours", () => {
+  const lists =
+    [...queries, ...rules.map(({ expr }) => expr)].join("\n").match(/(?:by|on) \([^)]*\)/gu) ?? [];
+  for (const label of ["namespace", "service"]) {
+    const using = lists.filter((list) => list.split(/\W+/u).includes(label));
+    expect(using.length).toBeGreaterThan(2);
+    expect(using.filter((list) => !list.includes(`exported_${label}`))).toEqual([]);
+  }
 });
 
 test("the manual explains each alert", () => {

@@ -35,6 +35,9 @@ const replays: readonly Replay[] = [
   { evaluation: "1m", phases: [0], leadMinutes: 60, totalMinutes: 180 },
 ];
 
+/** Makes one alert pending for two minutes. */
+const canary = { series: 'consul_members_failed{datacenter="canary"}', values: "1x8 stale" };
+
 const scrapesIn = (minutes: number): number => (minutes * 60) / scrapeSeconds;
 
 /** Renders the scrapes of a series in promtool's notation. Calm time repeats the first and the last sample. */
@@ -80,14 +83,14 @@ test.if(haveProgram("promtool", ["--version"])).each([...replays])(
     const ever = (labels: string): string => `max_over_time(ALERTS{${labels}}[${eval_time}])`;
     const promql_expr_test = [
       { eval_time, expr: ever('alertstate="firing"'), exp_samples: [] },
-      // Proves that the rules saw the recording.
-      {
-        eval_time,
-        expr: `max(${ever('datacenter="outage +0s", alertname="ProconsulRPCErrors", alertstate="pending"')})`,
-        exp_samples: [{ labels: "{}", value: 1 }],
-      },
+      // Proves that the rules ran, and that the recording has the outage.
+      ...[
+        ever('datacenter="canary", alertstate="pending"'),
+        `rate(consul_client_rpc_unavailable{datacenter="outage +0s"}[${eval_time}])`,
+      ].map((expr) => ({ eval_time, expr: `group(${expr} > 0)`, exp_samples: [{ labels: "{}", value: 1 }] })),
     ];
-    const tests = [{ interval: `${scrapeSeconds}s`, input_series: inputSeries(replay), promql_expr_test }];
+    const input_series = [...inputSeries(replay), canary];
+    const tests = [{ interval: `${scrapeSeconds}s`, input_series, promql_expr_test }];
     const file = join(folder.path, "replay.json");
     writeFileSync(
       file,
