@@ -51,3 +51,10 @@ test.each([
     expect(text).toContain("peers");
   }
 });
+
+test("a counter whose name starts like the host keeps that part", () => {
+  const filter = rulesOf("-consul.query");
+  const registry = new MetricsRegistry(new ManualClock(), { gaugeHost: "rpc", filter });
+  registry.count("rpc.query");
+  expect(registry.json()).toContain("consul.rpc.query");
+});

@@ -29,7 +29,6 @@ export function isAllowedGauge(
   { start, host }: { readonly start: string; readonly host: string },
 ): boolean {
   if (!isAllowedMetric(name, rules)) return false;
-  if (host === "") return true;
 
   const hosted = `${start}${host}.`;
   const withoutHost = (text: string): string =>
