@@ -20,8 +20,8 @@ export function isAllowedMetric(name: string, { allowed, blocked, isDefaultAllow
 }
 
 /**
- * Tests a gauge whose name has `host` after `start`, such as "consul.". Consul matches only that name. Here a rule without
- * the host blocks it too, unless an allowed prefix says more about the part after the host.
+ * Tests a gauge whose name has `host` after `start`, such as "consul.". Consul matches only that name. Here a rule
+ * without the host blocks it too, unless an allowed prefix says more about the part after the host.
  */
 export function isAllowedGauge(
   name: string,

@@ -16,7 +16,7 @@ export interface LiftedDenial {
   readonly fact: string;
   /** The change that writes the L7 intention, or else the denial. */
   readonly change: EntryChange | undefined;
-  /** The change writes permissions that only allow, and so restrict nothing, over a denial of all remaining requests. */
+  /** The change writes permissions that only allow, and so restrict nothing, over a denial of all other requests. */
   readonly isIneffective: boolean;
 }
 
