@@ -67,7 +67,7 @@ test.each<[string, Change, string]>([
 ])("a change that %s is refused", async (_, change, path) => {
   expect(await refusal(update(stored, change, stripping))).toBe(
     `cannot update k: a new object lacks ${path}.extra, which the parser drops: ` +
-      "spread the old object, or remove it in a separate update",
+      "spread an object that you change, and remove one in a separate update",
   );
 });
 

@@ -31,7 +31,9 @@ To change an existing gateway from a secondary datacenter, set -datacenter to th
     service: stringFlag("Name of the service. Required."),
     port: intFlag("Port on which the gateway listens for the service. Required."),
     protocol: stringFlag("Protocol of the service.", { initial: "tcp" }),
-    host: listFlag("Host name in requests for the service. May be given several times."),
+    host: listFlag(
+      "Host name in requests for the service. May be given several times. Replaces its earlier hosts.",
+    ),
     ...clientFlags,
     ...tenancyFlags,
     ...serverFlags,
