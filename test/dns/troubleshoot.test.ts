@@ -321,7 +321,7 @@ describe("an instance", () => {
       "",
       "Note:  dns_config.only_passing excludes m1 on ext, since the check a-slow has the status warning.",
       "Note:  The failing check c-down excludes m2 on ext.",
-      "Note:  The failing node's check disk excludes m3 on full.",
+      "Note:  The failing node check disk excludes m3 on full.",
       "Next:  proconsul health service -datacenter=dc1 mixed",
       "",
     ]);
@@ -341,7 +341,7 @@ describe("an instance", () => {
       Array.from({ length: 100 }, () => "unhealthy"),
     );
     expect(text).toContain(
-      "m247 on down.\nCause: The failing node's check power excludes m248 on down and 3 more.",
+      "m247 on down.\nCause: The failing node check power excludes m248 on down and 3 more.",
     );
   });
 
@@ -367,7 +367,7 @@ describe("an instance", () => {
     await until("the node is named", async () => {
       await register("lost", { Node: "dead", Check: { CheckID: "serfHealth" } });
       return (await run("lost")).stdout.includes(
-        "\nCause: The failing node's check serfHealth excludes lost on dead",
+        "\nCause: The failing node check serfHealth excludes lost on dead",
       );
     });
     expect(await dig("lost.service.consul")).toMatchObject({ Rcode: "NXDOMAIN" });

@@ -46,7 +46,7 @@ const setToken = ({ command }: Inquiry): string => command("acl set-agent-token"
 /** An older agent sends no status. */
 function excludingCheck(cause: DnsCause): string {
   const { CheckID, CheckStatus, IsNodeCheck } = cause;
-  const check = `${IsNodeCheck ? "node's check" : "check"} ${CheckID}`;
+  const check = `${IsNodeCheck ? "node check" : "check"} ${CheckID}`;
   return CheckStatus === "" || CheckStatus === "critical"
     ? `The failing ${check} excludes ${instances(cause)}${detail(cause)}`
     : `dns_config.only_passing excludes ${instances(cause)}, since the ${check} has the status ${CheckStatus}${detail(cause)}`;
@@ -108,7 +108,7 @@ const wordings: Readonly<Record<Exclude<DnsCauseKind, "not-found">, Wording>> = 
     "List the queries with GET /v1/query.",
   ],
   "query-empty": ({ lookup }) => [
-    `The prepared query ${lookup.Subject} finds no instance, also with its failover.`,
+    `The prepared query ${lookup.Subject} finds no instance.`,
     `Show the query with GET /v1/query/${lookup.Subject}/explain.`,
   ],
   "query-token-deleted": ({ lookup }) => [
