@@ -124,7 +124,9 @@ function refuseDropped(
   const error = "Error: an option would be ignored, so nothing was changed.";
   const advice = "This command takes only options. Quote a value that has spaces.";
   const lines = [error, ...(syntax.ignoresArguments === true ? [advice] : []), hint];
-  if (syntax.storesArgument === true) lines.push('To store it as data, put "--" before the first argument.');
+  if (syntax.storesArgument === true && read.rest.length === 2) {
+    lines.push('To store it as data, put "--" before the first argument.');
+  }
   return lines.join("\n");
 }
 

@@ -65,7 +65,7 @@ test.each([
   ["kv sync dir -dry-run", "move -dry-run"],
   ["acl set-agent-token agent -token=s3cret", "move -token"],
   ["kv put key -token=s3cret", "move -token"],
-  ["kv put key --token s3cret", 'put "--" before'],
+  ["kv put key --token s3cret", "move -token before them"],
   ["kv put key –token=s3cret", "is not a hyphen"],
   ["queue push jobs -delay=1h", 'put "--" before'],
   ["lock –n=2 jobs ./run", "is not a hyphen"],
