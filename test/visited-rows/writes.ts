@@ -208,6 +208,8 @@ export const routines: Readonly<Record<string, string>> = {
     "mesh/config/entry-replication | namespaces/replication",
   "Converts or replicates the intentions of Consul before 1.9.": "mesh/config/intention-format",
   "Keeps a connection to each peer.": "peering/peering-dialing | peering/peering-work",
+  "Compares the last index of each service in a changed namespace, every ten seconds.":
+    "catalog/health-metrics",
   "Reads the Raft log.": "rollback/log-cleaner",
   "Is the loop of the others.": "leader/controller",
 };

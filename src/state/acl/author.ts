@@ -62,6 +62,7 @@ function loginLabel(
   owner: Scope,
   { ID, CreateIndex, AuthMethod }: Pick<AclToken, "CreateIndex" | "AuthMethod"> & { readonly ID: string },
 ): string {
+  if (AuthMethod === "") return "";
   const login = tokenChanges.read(owner.unwatched("a login precedes its changes")).loginOf(ID, CreateIndex);
   const subject = subjectOfAccessor(login?.Stamp.AccessorID ?? "");
   return subject === undefined ? "" : `${subject} via ${AuthMethod}`;
