@@ -22,6 +22,11 @@ export const lastRelease: Release = {
       },
     },
     {
+      suite: "test/queues/cli",
+      reason: "An option after the prefix became the item.",
+      tests: { "queue push q -delay=5s explains its result": "an option would be ignored" },
+    },
+    {
       suite: "test/listeners/limits",
       reason:
         "The refusal of a dot segment named neither the key nor the setting, which now follow its text.",
